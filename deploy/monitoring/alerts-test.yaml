@@ -81,6 +81,7 @@ tests:
       - {series: 'quorate_problems{job="broken", instance="a", kind="bridge_failed"}', values: 1x120}
       - {series: 'quorate_problems{job="broken", instance="a", kind="stream_consumer_stuck"}', values: 1x120}
       - {series: 'quorate_problems{job="unfit", instance="a", kind="no_spare_replica"}', values: 1x120}
+      - {series: 'quorate_problems{job="recovered", instance="a", kind="newer_data"}', values: 1x120}
       - {series: 'quorate_problems{job="two-of-three", instance="a", kind="replicas_missing"}', values: 1x120}
       - {series: 'quorate_alarm{job="broken", instance="a", reason="disk"}', values: 1x120}
       - {series: 'quorate_disk_free_bytes{job="broken", instance="a"}', values: 100000000000-500000000x120}
@@ -110,6 +111,7 @@ tests:
           - {labels: '{job="broken", alertname="QuorateBridgeFailed"}', value: 1}
           - {labels: '{job="broken", alertname="QuorateStreamConsumerStuck"}', value: 1}
           - {labels: '{job="unfit", alertname="QuorateNoSpareNode"}', value: 1}
+          - {labels: '{job="recovered", alertname="QuorateNewerData"}', value: 1}
           - {labels: '{job="two-of-three", alertname="QuorateNoSpareNode"}', value: 1}
 
   - name: the alert of a filling disk has the time and the queues of its own node

@@ -61,6 +61,14 @@ groups:
             "quorate cluster status" names the node and the shard. See "A replica differs" in docs/troubleshooting.md. After a rebuild, the alert ends
             when you remove the kept files.
 
+      - alert: QuorateNewerData
+        expr: max by (job) (quorate_problems{kind="newer_data"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }}: a node has newer data than the cluster that has recovered without it."
+          description: >-
+            "quorate cluster status" names the node, which keeps its data until you decide. See "After the loss of a majority" in docs/operations.md.
+
       - alert: QuorateDefect
         expr: max by (job, kind) (quorate_problems{kind=~"replica_failed|operation_failed|queue_quarantined"}) > 0
         labels: {severity: critical}

@@ -1,11 +1,11 @@
 package io.quorate.node;
 
-import io.quorate.raftqueue.cluster.ClusterMember;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;
 import io.quorate.node.lifecycle.DataDirectory;
 import io.quorate.node.lifecycle.ExitCode;
 import io.quorate.node.lifecycle.StartException;
+import io.quorate.raftqueue.cluster.ClusterMember;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.legacy.StoreMigration;
 import io.quorate.raftqueue.raft.RaftGroup;
@@ -48,6 +48,7 @@ final class DataContents {
           "cluster/pages",
           "cluster/probe",
           "cluster/backup",
+          "cluster/recovery",
           "cluster/restore",
           "cluster/restored",
           "cluster/runs",

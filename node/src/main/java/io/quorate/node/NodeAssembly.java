@@ -34,6 +34,7 @@ import io.quorate.node.metrics.RabbitMqMetrics;
 import io.quorate.node.metrics.ShardMetrics;
 import io.quorate.raftqueue.api.CatalogDiffersException;
 import io.quorate.raftqueue.api.IdentityException;
+import io.quorate.raftqueue.api.RecoveryAcceptedException;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.ReleaseException;
 import io.quorate.raftqueue.api.RemovedException;
@@ -444,7 +445,8 @@ final class NodeAssembly implements AutoCloseable {
     if (failure instanceof RemovedException) {
       LOG.warn("{}; this node stops", failure.getMessage());
       stop.complete(ExitCode.STOPPED);
-    } else if (failure instanceof IdentityException refused && refused.isCuredByRestart()) {
+    } else if (failure instanceof RecoveryAcceptedException
+        || (failure instanceof IdentityException refused && refused.isCuredByRestart())) {
       LOG.warn("{}", failure.getMessage());
       outdated.complete(ExitCode.FAILED);
     } else if (failure instanceof IdentityException) {

@@ -238,7 +238,7 @@ class ModuleDirectionTest {
                       "DefinitionCodec",
                       "CatalogEvents",
                       "ClusterConfig",
-                      "LossPlanner",
+                      "MembersAfterLoss",
                       "ReplicaPlanner",
                       "ServerProperties")))
           .should()

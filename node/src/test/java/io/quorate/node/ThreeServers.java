@@ -1,9 +1,7 @@
 package io.quorate.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.Objects;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
@@ -11,38 +9,27 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.MessageProperties;
-import io.quorate.link.v1.JoinRequest;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.lifecycle.ExitCode;
 import io.quorate.node.lifecycle.StartException;
 import io.quorate.raftqueue.api.system.FreePort;
 import io.quorate.raftqueue.api.tls.ClusterKey;
-import io.quorate.raftqueue.link.JoinClient;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
-import java.net.SocketTimeoutException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import javax.net.ssl.SSLSocket;
-import javax.net.ssl.SSLSocketFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
@@ -175,10 +162,14 @@ abstract class ThreeServers {
   /** Starts a server that has no number, and asks server 1 for one. */
   Server join(String data, int raftPort) throws Exception {
     String[] changes = {
-      "node.id", null,
-      "cluster.nodes", null,
-      "raft.port", "" + raftPort,
-      "cluster.join", "127.0.0.1:" + ports.get(0)
+      "node.id",
+      null,
+      "cluster.nodes",
+      null,
+      "raft.port",
+      "" + raftPort,
+      "cluster.join",
+      "127.0.0.1:" + ports.get(0)
     };
     return start(3, data, changes);
   }

@@ -45,6 +45,7 @@ import io.quorate.raftqueue.api.admin.Backup;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.DiskForecast;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.admin.RecoveryOutlook;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -295,6 +296,20 @@ public final class InMemoryCluster {
     @Override
     public List<Integer> found() {
       return List.of(3);
+    }
+
+    @Override
+    public CompletableFuture<RecoveryOutlook> recover(Set<Integer> accepted) {
+      return CompletableFuture.completedFuture(
+          new RecoveryOutlook(
+              List.of(1, 4),
+              List.of(2, 3),
+              true,
+              List.of(
+                  new RecoveryOutlook.Group(-1, 4, false, true, 0),
+                  new RecoveryOutlook.Group(0, 1, false, false, 86_400_000),
+                  new RecoveryOutlook.Group(1, null, false, false, 0),
+                  new RecoveryOutlook.Group(2, 4, true, true, 0))));
     }
 
     @Override

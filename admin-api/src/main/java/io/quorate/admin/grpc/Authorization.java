@@ -48,6 +48,7 @@ final class Authorization implements ServerInterceptor {
           Map.entry("ClusterService/GetStatus", Right.MONITORING),
           Map.entry("ClusterService/SetNodeState", Right.ADMINISTRATOR),
           Map.entry("ClusterService/Found", Right.ADMINISTRATOR),
+          Map.entry("ClusterService/Recover", Right.ADMINISTRATOR),
           Map.entry("ClusterService/Backup", Right.ADMINISTRATOR),
           Map.entry("ClusterService/Upgrade", Right.ADMINISTRATOR),
           Map.entry("ShardService/ListShards", Right.MONITORING),

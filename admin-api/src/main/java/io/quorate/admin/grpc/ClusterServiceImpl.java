@@ -1,7 +1,5 @@
 package io.quorate.admin.grpc;
 
-import io.quorate.admin.v1.FoundResponse;
-import io.quorate.admin.v1.FoundRequest;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.admin.service.NodeReports;
@@ -10,9 +8,13 @@ import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.BackupRequest;
 import io.quorate.admin.v1.BackupResponse;
 import io.quorate.admin.v1.ClusterServiceGrpc;
+import io.quorate.admin.v1.FoundRequest;
+import io.quorate.admin.v1.FoundResponse;
 import io.quorate.admin.v1.GetStatusRequest;
 import io.quorate.admin.v1.GetStatusResponse;
 import io.quorate.admin.v1.Node;
+import io.quorate.admin.v1.RecoverRequest;
+import io.quorate.admin.v1.RecoverResponse;
 import io.quorate.admin.v1.SetNodeStateRequest;
 import io.quorate.admin.v1.SetNodeStateResponse;
 import io.quorate.admin.v1.UpgradeRequest;
@@ -78,6 +80,11 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
         call ->
             CompletableFuture.completedFuture(
                 FoundResponse.newBuilder().addAllAbsentNodes(services.status().found()).build()));
+  }
+
+  @Override
+  public void recover(RecoverRequest request, StreamObserver<RecoverResponse> observer) {
+    replies.replyWith(observer, call -> services.maintenance().recover(request));
   }
 
   @Override

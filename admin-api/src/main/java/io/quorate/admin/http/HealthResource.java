@@ -4,7 +4,6 @@ import static io.quorate.admin.service.Right.MANAGEMENT;
 import static io.quorate.admin.service.Right.MONITORING;
 import static io.quorate.admin.service.Right.OPEN;
 
-import io.quorate.raftqueue.api.admin.Redundancy;
 import com.google.gson.JsonObject;
 import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.Json;
@@ -15,6 +14,7 @@ import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.ClusterStatus.Group;
 import io.quorate.raftqueue.api.admin.HealthCheck;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.admin.Redundancy;
 import io.quorate.raftqueue.api.tls.ServerTls;
 import java.time.DateTimeException;
 import java.time.Instant;

@@ -1,6 +1,5 @@
 package io.quorate.admin.service;
 
-import io.quorate.raftqueue.api.admin.Redundancy;
 import io.quorate.admin.v1.Disk;
 import io.quorate.admin.v1.GetStatusResponse;
 import io.quorate.admin.v1.Health;
@@ -18,12 +17,11 @@ import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.DiskForecast;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.admin.Problem.Kind;
+import io.quorate.raftqueue.api.admin.Redundancy;
 import io.quorate.raftqueue.api.admin.Upgrade;
 import io.quorate.raftqueue.settings.FormerName;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 

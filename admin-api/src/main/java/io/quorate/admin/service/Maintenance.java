@@ -1,8 +1,9 @@
 package io.quorate.admin.service;
 
-import io.quorate.raftqueue.api.Release;
-import io.quorate.raftqueue.api.admin.Redundancy;
 import io.quorate.admin.v1.Move;
+import io.quorate.admin.v1.RecoverRequest;
+import io.quorate.admin.v1.RecoverResponse;
+import io.quorate.admin.v1.RecoveredGroup;
 import io.quorate.admin.v1.Replica;
 import io.quorate.admin.v1.SetNodeStateRequest;
 import io.quorate.admin.v1.SetNodeStateResponse;
@@ -15,17 +16,21 @@ import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.ClusterStatus.Group;
+import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.admin.RecoveryOutlook;
+import io.quorate.raftqueue.api.admin.Redundancy;
 import io.quorate.raftqueue.api.admin.Upgrade;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Changes what nodes are to do, which replicas lead, and the feature level. */
 public final class Maintenance {
@@ -68,7 +73,10 @@ public final class Maintenance {
 
   // ---- nodes
 
-  /** Activates, drains, replaces or removes a node. Completes when the cluster has stored the change. */
+  /**
+   * Activates, drains, replaces or removes a node. Completes when the cluster has stored the
+   * change.
+   */
   public CompletableFuture<SetNodeStateResponse> setNodeState(SetNodeStateRequest request) {
     return onMembership(current -> setNodeState(request, current), MAX_ATTEMPTS);
   }
@@ -86,9 +94,14 @@ public final class Maintenance {
           case NODE_STATE_REPLACING -> Membership.State.REPLACING;
           default ->
               throw new RefusedException(
-                  Reason.COMMAND_INVALID, "invalid state: expected active, draining, leaving or replacing");
+                  Reason.COMMAND_INVALID,
+                  "invalid state: expected active, draining, leaving or replacing");
         };
     Membership.Node node = current.nodes().get(request.getNode());
+    boolean isLate = node == null && state == Membership.State.LEAVING && isLate(request.getNode());
+    if (isLate) {
+      node = new Membership.Node(request.getNode(), "", 0, "");
+    }
     if (node == null) {
       throw new RefusedException(
           Reason.NOT_FOUND,
@@ -110,7 +123,7 @@ public final class Maintenance {
     if (isStandby && state != Membership.State.LEAVING) {
       throw new RefusedException(
           Reason.PRECONDITION_FAILED,
-          "node %d is a standby: it can be stopped or removed, and takes over with cluster.lost"
+          "node %d is a standby: it can be stopped or removed, and takes over in a recovery"
               .formatted(node.id()));
     }
     if (state == Membership.State.REPLACING && current.level() < Release.LEVEL_4) {
@@ -119,8 +132,10 @@ public final class Maintenance {
           "a replacement needs feature level 4, but the cluster has level %d: run 'quorate cluster upgrade', or add a node and remove node %d"
               .formatted(current.level(), node.id()));
     }
-    // A standby node has nothing to give away, and one that leaves would get a vote in the catalog.
-    Membership changed = current.with(node.withState(isStandby ? Membership.State.REMOVED : state));
+    // A standby or a late node has nothing to give away, and one that leaves would get a vote in
+    // the catalog.
+    Membership changed =
+        current.with(node.withState(isStandby || isLate ? Membership.State.REMOVED : state));
     if (changed.nodes().values().stream()
         .noneMatch(other -> other.state() == Membership.State.ACTIVE)) {
       throw new RefusedException(
@@ -134,13 +149,21 @@ public final class Maintenance {
           Reason.PRECONDITION_FAILED,
           "node %d must stay: %s".formatted(node.id(), ClusterSummary.noRoom(kept)));
     }
-    response.addAllMoves(moves(current, outcome)).setNodesToLose(Redundancy.expected(outcome, status).nodesToLose());
+    response
+        .addAllMoves(moves(current, outcome))
+        .setNodesToLose(Redundancy.expected(outcome, status).nodesToLose());
     if (request.getPlan()) {
       return CompletableFuture.completedFuture(response.build());
     }
     return broker
         .changeCatalog(new CatalogChange.PutMembership(changed))
         .thenApply(done -> response.setChanged(true).build());
+  }
+
+  /** Whether a node is outside the cluster, with data that a recovery did not know. */
+  private boolean isLate(int node) {
+    return status.problems().stream()
+        .anyMatch(one -> one.kind() == Problem.Kind.NEWER_DATA && Objects.equals(one.node(), node));
   }
 
   private static List<Move> moves(Membership from, Membership to) {
@@ -159,6 +182,34 @@ public final class Maintenance {
               }
             });
     return moves;
+  }
+
+  // ---- recovery
+
+  /** Plans a recovery, and begins it if the request accepts the loss of the silent nodes. */
+  public CompletableFuture<RecoverResponse> recover(RecoverRequest request) {
+    return status
+        .recover(Set.copyOf(request.getAcceptedLossList()))
+        .thenApply(
+            outlook ->
+                RecoverResponse.newBuilder()
+                    .addAllAnsweredNodes(outlook.answered())
+                    .addAllSilentNodes(outlook.silent())
+                    .setNeeded(outlook.isNeeded())
+                    .addAllGroups(outlook.groups().stream().map(Maintenance::toMessage).toList())
+                    .setBegun(request.getAcceptedLossCount() > 0)
+                    .build());
+  }
+
+  private static RecoveredGroup toMessage(RecoveryOutlook.Group group) {
+    RecoveredGroup.Builder message =
+        RecoveredGroup.newBuilder()
+            .setShard(group.id())
+            .setMajority(group.hasMajority())
+            .setComplete(group.isComplete())
+            .setWrittenMs(group.writtenMs());
+    Integer source = group.source();
+    return (source == null ? message : message.setSource(source)).build();
   }
 
   // ---- leaders

@@ -80,7 +80,7 @@ class GeneratorIT {
           "\\w+ /(cluster-name|feature-flags|reset|global-parameters)(/.*)?",
           "put /vhosts/_|\\w+ /vhosts/_/(deletion/protection|start/_)",
           // They concern nodes and connections, as the faults do.
-          "SetNodeState|Found|Upgrade|TransferLeader|CloseConnections|post /rebalance/queues",
+          "SetNodeState|Found|Recover|Upgrade|TransferLeader|CloseConnections|post /rebalance/queues",
           "put /nodes/_/state|put /groups/_/leader|delete (/stream)?/connections/.*",
           // An import is a list of drawn commands.
           "ImportDefinitions|post /(definitions(/_)?|all-configuration)",

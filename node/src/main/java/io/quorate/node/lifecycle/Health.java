@@ -1,11 +1,11 @@
 package io.quorate.node.lifecycle;
 
-import io.quorate.raftqueue.api.admin.Redundancy;
 import io.quorate.node.http.Page;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.HealthCheck;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.admin.Redundancy;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +36,7 @@ public final class Health {
 
   /** With these problems a node waits on purpose. */
   private static final Set<Problem.Kind> HELD_BACK =
-      Set.of(Problem.Kind.LEVEL_TOO_LOW, Problem.Kind.NOT_FOUNDED);
+      Set.of(Problem.Kind.LEVEL_TOO_LOW, Problem.Kind.NOT_FOUNDED, Problem.Kind.RECOVERY_WAITS);
 
   private volatile Phase phase = Phase.STARTING;
   private volatile @Nullable Member member;

@@ -1,11 +1,11 @@
 package io.quorate.node.metrics;
 
-import io.quorate.raftqueue.api.admin.Redundancy;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.admin.Redundancy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

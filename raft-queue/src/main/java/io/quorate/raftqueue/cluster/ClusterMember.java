@@ -1,9 +1,7 @@
 package io.quorate.raftqueue.cluster;
 
-import io.quorate.raftqueue.raft.ratis.GroupFounder;
-import io.quorate.raftqueue.cluster.membership.Founding;
-import io.quorate.raftqueue.cluster.peer.Standings;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.quorate.link.v1.Location;
 import io.quorate.log.v1.Session;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.DeadLetterFormat;
@@ -40,7 +38,7 @@ import io.quorate.raftqueue.cluster.health.SlowCluster;
 import io.quorate.raftqueue.cluster.health.StandbyLag;
 import io.quorate.raftqueue.cluster.health.Watchdog;
 import io.quorate.raftqueue.cluster.login.Authenticator;
-import io.quorate.raftqueue.cluster.membership.LostNodes;
+import io.quorate.raftqueue.cluster.membership.Founding;
 import io.quorate.raftqueue.cluster.membership.MembershipTask;
 import io.quorate.raftqueue.cluster.membership.NodeAdmission;
 import io.quorate.raftqueue.cluster.peer.ClusterClock;
@@ -50,6 +48,12 @@ import io.quorate.raftqueue.cluster.peer.Members;
 import io.quorate.raftqueue.cluster.peer.NodeLinks;
 import io.quorate.raftqueue.cluster.peer.NodeRpc;
 import io.quorate.raftqueue.cluster.peer.PeerUsage;
+import io.quorate.raftqueue.cluster.peer.Standings;
+import io.quorate.raftqueue.cluster.recovery.LateNodes;
+import io.quorate.raftqueue.cluster.recovery.Recovery;
+import io.quorate.raftqueue.cluster.recovery.RecoveryOrders;
+import io.quorate.raftqueue.cluster.recovery.RecoveryRecord;
+import io.quorate.raftqueue.cluster.recovery.Reports;
 import io.quorate.raftqueue.cluster.replica.CatalogMessenger;
 import io.quorate.raftqueue.cluster.replica.CatalogMoves;
 import io.quorate.raftqueue.cluster.replica.CatalogQueues;
@@ -72,6 +76,7 @@ import io.quorate.raftqueue.link.Router;
 import io.quorate.raftqueue.link.route.Relay;
 import io.quorate.raftqueue.link.route.Route;
 import io.quorate.raftqueue.raft.RaftGroup;
+import io.quorate.raftqueue.raft.ratis.GroupFounder;
 import io.quorate.raftqueue.raft.ratis.RatisNode;
 import io.quorate.raftqueue.shard.ShardSettings;
 import io.quorate.raftqueue.thread.DaemonThreads;
@@ -128,7 +133,11 @@ public final class ClusterMember implements AutoCloseable {
   final BackupSnapshots snapshots;
   final RatisNode raft;
   final Founding founding;
-  final LostNodes lost;
+  final RecoveryRecord losses;
+  final Reports reports;
+  final Recovery recovery;
+  final RecoveryOrders recoveryOrders;
+  final LateNodes lateNodes;
 
   /** The Raft groups with a replica on this node, by number. */
   final Map<Integer, RaftGroup> groups = new ConcurrentHashMap<>();
@@ -264,10 +273,12 @@ public final class ClusterMember implements AutoCloseable {
       LoginBackends logins)
       throws IOException {
     this.level = StoredLevel.read(given.dataDir(), Release.THIS); // before anything is written
-    this.lost = new LostNodes(given, groups);
+    this.losses = new RecoveryRecord(given);
     // After a loss, another node has what this one misses.
     this.config =
-        lost.exist() || Members.hasJoined(given) ? given.with(ClusterSettings.JOIN, "true") : given;
+        losses.hasLoss() || Members.hasJoined(given)
+            ? given.with(ClusterSettings.JOIN, "true")
+            : given;
     this.key = key(config);
     this.incarnation = Incarnation.next(config.dataDir());
     this.flowControl = new PublisherFlowControl(config.settings());
@@ -332,7 +343,7 @@ public final class ClusterMember implements AutoCloseable {
             copies,
             readBarrier::await,
             CompletableFuture.allOf(start.announced(), levelGate.opened()),
-            () -> lost.countDeparted(catalog.membership()),
+            () -> losses.countDeparted(catalog.membership()),
             clock,
             new DeadLetterForwarder(catalog, deadLetters, clock, this::broker),
             clients,
@@ -381,7 +392,15 @@ public final class ClusterMember implements AutoCloseable {
     this.quarantine =
         new QueueQuarantine(config.nodeId(), members, replicas, replicaRequests, rpc, background);
     problems.add(quarantine);
-    raft.refuse(lost.nodes());
+    raft.refuse(losses.refused());
+    this.reports = new Reports(config.nodeId(), losses, raft, members, links, rpc, this::callBack);
+    this.recovery = new Recovery(config.nodeId(), losses, reports, raft, links);
+    problems.add(recovery);
+    this.recoveryOrders =
+        new RecoveryOrders(config.nodeId(), losses, reports, rpc, background, this::fail);
+    this.lateNodes =
+        new LateNodes(losses, members, links, raft, () -> broker().refreshCatalog(), background);
+    problems.add(lateNodes);
     raft.reserveDiskSpace(config.settings().get(LimitSettings.DISK_FREE_LIMIT));
     this.readiness = new ReplicaReadiness(config.nodeId(), groups, leaders, problems, status);
     problems.add(readiness);
@@ -439,12 +458,11 @@ public final class ClusterMember implements AutoCloseable {
             catalogReplica,
             status,
             diskSpace,
-            lost,
-            rpc,
+            losses,
             localGroups,
             this::follow,
             this::onRemoved);
-    this.admission = new NodeAdmission(config.nodeId(), members, catalogReplica, status, lost);
+    this.admission = new NodeAdmission(config.nodeId(), members, catalogReplica, status, losses);
     this.maintenance = new MaintenanceTasks(this);
   }
 
@@ -493,11 +511,19 @@ public final class ClusterMember implements AutoCloseable {
     createClients();
   }
 
+  /** Connects to a node that has called this one, at the address that it has told. */
+  private void callBack(int node) {
+    Location told = membership.toldLocation(node);
+    if (told != null) {
+      connect(node, told.getHost(), told.getRaftPort());
+    }
+  }
+
   /** Connects to a node, unless this node is connected to that address. */
   void connect(int node, String host, int port) {
     PeerLink existing = links.peer(node);
     if (node == config.nodeId()
-        || lost.contains(node)
+        || losses.isRefused(node)
         || (existing != null && existing.address().equals(host + ":" + port))) {
       return;
     }

@@ -1,7 +1,5 @@
 package io.quorate.raftqueue.cluster;
 
-import io.quorate.raftqueue.cluster.config.ClusterSettings;
-import io.quorate.raftqueue.api.admin.Redundancy;
 import com.google.protobuf.ByteString;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.QueueRef;
@@ -13,7 +11,10 @@ import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.DiskForecast;
 import io.quorate.raftqueue.api.admin.HealthCheck;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.admin.RecoveryOutlook;
+import io.quorate.raftqueue.api.admin.Redundancy;
 import io.quorate.raftqueue.cluster.backup.ClusterBackup;
+import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import io.quorate.raftqueue.cluster.peer.NodeRpc;
 import io.quorate.raftqueue.fitness.Ailment;
@@ -57,6 +58,11 @@ final class ClusterView implements ClusterStatus {
   @Override
   public List<Integer> found() {
     return member.founding.order();
+  }
+
+  @Override
+  public CompletableFuture<RecoveryOutlook> recover(Set<Integer> accepted) {
+    return member.recoveryOrders.recover(accepted);
   }
 
   @Override

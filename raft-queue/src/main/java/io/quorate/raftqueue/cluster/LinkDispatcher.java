@@ -40,7 +40,7 @@ final class LinkDispatcher implements LinkListener {
 
   @Override
   public void inboundOpened(InboundLink link) {
-    if (member.lost.contains(link.node()) || isRemoved(link.node())) {
+    if (member.losses.isLost(link.node()) || isRemoved(link.node())) {
       link.send(FromNode.newBuilder().setRemoved(Removed.getDefaultInstance()).build());
       return;
     }
@@ -66,8 +66,9 @@ final class LinkDispatcher implements LinkListener {
 
   @Override
   public void received(InboundLink link, ToNode message) {
-    if (member.lost.contains(link.node())) {
-      return; // it may have deliveries from before the recovery
+    // It may have deliveries from before the recovery. A late node learns by its query that it is.
+    if (member.losses.isRefused(link.node()) && !message.hasRecoveryQuery()) {
+      return;
     }
     switch (message.getKindCase()) {
       case TO_SHARD -> {
@@ -86,14 +87,16 @@ final class LinkDispatcher implements LinkListener {
       case COPY_READ -> member.copies.onRequest(link, message.getCopyRead());
       case CONTENTS_QUERY -> member.copies.onRequest(link, message.getContentsQuery());
       case USAGE_QUERY -> link.send(member.usage.reply(message.getUsageQuery()));
-      case RECOVERY_QUERY -> {
-        if (member.lost.canReply()) { // else the other node asks again
-          link.send(
-              FromNode.newBuilder()
-                  .setRecovery(member.lost.reply(message.getRecoveryQuery().getId()))
-                  .build());
-        }
-      }
+      case RECOVERY_QUERY ->
+          member
+              .recoveryOrders
+              .answer(link.node(), message.getRecoveryQuery())
+              .thenAccept(
+                  reply -> {
+                    if (reply != null) { // Otherwise the other node asks again.
+                      link.send(FromNode.newBuilder().setRecovery(reply).build());
+                    }
+                  });
       case REPLICA_QUERY,
           TRANSFER,
           MESSAGES_QUERY,
@@ -237,7 +240,7 @@ final class LinkDispatcher implements LinkListener {
     member.raft.onPing(node, PeerLink.PING_MS);
     member.fitness.onPing(node, ping);
     member.problems.read(node, ping);
-    if (!member.lost.contains(node)) { // its replicas are from before the recovery
+    if (!member.losses.isRefused(node)) { // its replicas are from before the recovery
       member.comparison.read(node, ping);
     }
   }

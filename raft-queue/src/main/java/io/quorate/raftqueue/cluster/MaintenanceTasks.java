@@ -90,6 +90,7 @@ final class MaintenanceTasks {
       member.catalogReplica.resendRequests();
     }
     balancer.tick();
+    member.lateNodes.tick();
     member.streams.tick();
     for (Membership.Node node : member.members.current().nodes().values()) {
       ShardClient local = member.clients.get(QueueRef.localShard(node.id()));

@@ -50,7 +50,7 @@ final class NodeIdentity implements ProcessGuard.Listener, AutoCloseable {
             member.incarnation,
             member.members::current,
             member.links,
-            member.lost::contains,
+            member.losses::isRefused,
             this);
     member.problems.add(guard);
     String file = config.settings().get(ClusterSettings.KEY);

@@ -1,12 +1,11 @@
 package io.quorate.raftqueue.cluster;
 
-import io.quorate.raftqueue.cluster.membership.Founding;
-import io.quorate.link.v1.Origin;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.quorate.link.v1.Location;
+import io.quorate.link.v1.Origin;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.cluster.membership.Founding;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -27,9 +26,9 @@ final class NodeStart {
   }
 
   void run(MeterRegistry meters) throws IOException {
-    member.localGroups.resumeRepairs(member.lost.nodes());
+    member.localGroups.resumeRepairs(member.losses.isDue());
     RaftGroup catalogGroup = member.localGroups.addCatalog(member.catalogReplica);
-    if (member.lost.areNamed()) {
+    if (member.losses.isDue()) {
       listen(meters);
       member.background.execute(() -> recover(catalogGroup));
     } else if (member.founding.isWaiting()) {
@@ -63,8 +62,7 @@ final class NodeStart {
   /** Starts when the groups that have lost their majority are recovered. */
   private void recover(RaftGroup catalogGroup) {
     try {
-      member.lost.recover(
-          member.raft, member.links, member.rpc, member.members.current(), this::callBack);
+      member.recovery.run();
       startGroups(catalogGroup);
       startServing();
     } catch (InterruptedException e) {
@@ -90,6 +88,7 @@ final class NodeStart {
     member.localGroups.startGroups(
         catalogGroup, member.founding.decision().join() == Founding.Decision.FOUND);
     hasStartedCatalog = true;
+    member.reports.onGroupsStarted();
   }
 
   /** Returns what this node tells empty ones about its cluster. */
@@ -99,14 +98,9 @@ final class NodeStart {
     return member.founding.origin(
         member.config.joins()
             || member.members.current().version() > 0
-            || (hasStartedCatalog && catalogGroup != null && catalogGroup.lastLogged().index() > 0));
-  }
-
-  private void callBack(int node) {
-    Location told = member.membership.toldLocation(node);
-    if (told != null) {
-      member.connect(node, told.getHost(), told.getRaftPort());
-    }
+            || (hasStartedCatalog
+                && catalogGroup != null
+                && catalogGroup.lastLogged().index() > 0));
   }
 
   /** Opens the port, and connects to the other nodes. */

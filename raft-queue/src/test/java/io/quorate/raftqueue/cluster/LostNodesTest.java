@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.link.v1.JoinRequest;
+import io.quorate.link.v1.RecoveryQuery;
 import io.quorate.link.v1.RecoveryReply;
+import io.quorate.link.v1.ReplicaReport;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.Membership;
@@ -44,7 +46,17 @@ class LostNodesTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
+  private static final RecoveryQuery QUERY = RecoveryQuery.getDefaultInstance();
+
   @TempDir Path directory;
+
+  static void awaitRecoveryWait(TestCluster cluster, int node, String reason) {
+    TestCluster.await(
+        LIMIT,
+        () ->
+            cluster.member(node).recovery.problems().stream()
+                .anyMatch(problem -> problem.text().contains(reason)));
+  }
 
   private static void publish(TestCluster cluster, int node, QueueRef queue, List<String> sent) {
     ConcurrentLinkedQueue<Outcome> outcomes = new ConcurrentLinkedQueue<>();
@@ -152,8 +164,7 @@ class LostNodesTest {
 
       cluster.lose(3, 4);
       cluster.start(1);
-      TestCluster.await(() -> Files.exists(cluster.directory(1).resolve("lost-nodes")));
-      Thread.sleep(1_000); // If this is too short, the test misses a defect but does not fail.
+      awaitRecoveryWait(cluster, 1, "waiting for node 2");
       cluster.start(2);
 
       assertDeliversAll(cluster, queues, sent);
@@ -301,19 +312,20 @@ class LostNodesTest {
       cluster.start(2); // it waits for node 3 to stop
       TestCluster.await(() -> cluster.member(1).links.isReachable(2));
 
-      assertThat(cluster.member(1).rpc.storedReplicas(2)).failsWithin(LIMIT);
+      assertThat(cluster.member(1).rpc.recovery(2, QUERY)).failsWithin(LIMIT);
 
       cluster.stop(3);
       cluster.awaitReady();
-      assertThat(cluster.member(1).rpc.storedReplicas(2).join().getReplicasList()).hasSize(3);
+      assertThat(cluster.member(1).rpc.recovery(2, QUERY).join().getReplicasList()).hasSize(3);
     }
   }
 
   /** Returns the end of a replica as its node tells it to a node that recovers; -1 for none. */
   private static long toldIndex(TestCluster cluster, int node, int shard) {
-    return cluster.member(node).lost.reply(0).getReplicasList().stream()
+    RecoveryReply reply = cluster.member(node).recoveryOrders.answer(node, QUERY).join();
+    return reply.getReport().getReplicasList().stream()
         .filter(replica -> replica.getGroup() == shard)
-        .mapToLong(RecoveryReply.Replica::getIndex)
+        .mapToLong(ReplicaReport::getIndex)
         .findAny()
         .orElse(-1);
   }
@@ -464,7 +476,8 @@ class LostNodesTest {
       cluster.lose(gone.toArray(Integer[]::new));
       cluster.start(first);
       // From then on only the other node keeps it from continuing.
-      TestCluster.await(() -> Files.exists(cluster.directory(first).resolve("lost-nodes")));
+      awaitRecoveryWait(cluster, first, "waiting for node " + second);
+      assertThat(cluster.directory(first).resolve("lost-nodes")).doesNotExist();
       assertThat(cluster.member(first).ready()).isFalse();
       cluster.start(second);
       cluster.awaitReady();

@@ -147,8 +147,10 @@ class StandbyTest {
       cluster.start(2);
       cluster.awaitReady();
       cluster.start(3);
-      TestCluster.await(LIMIT, () -> cluster.member(3).start.hasStartedGroups());
-      assertThat(cluster.directory(3).resolve("raft")).isDirectoryContaining("glob:**/replaced-*");
+      LostNodesTest.awaitRecoveryWait(cluster, 3, "keeps its newer data");
+      TestCluster.await(() -> !cluster.member(2).lateNodes.problems().isEmpty());
+      assertThat(cluster.directory(3).resolve("raft"))
+          .isDirectoryNotContaining("glob:**/replaced-*");
       assertThat(cluster.member(3).status().groups())
           .noneMatch(group -> group.role().equals("LEADER"));
     }

@@ -16,7 +16,6 @@ import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.membership.ClusterJoin;
 import io.quorate.raftqueue.link.LinkSettings;
 import io.quorate.raftqueue.queue.storage.PagingSettings;
-import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.shard.ShardSettings;
 import java.io.IOException;

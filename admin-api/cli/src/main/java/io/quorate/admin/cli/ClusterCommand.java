@@ -1,7 +1,5 @@
 package io.quorate.admin.cli;
 
-import io.quorate.admin.v1.FoundResponse;
-import io.quorate.admin.v1.FoundRequest;
 import com.google.gson.JsonObject;
 import io.grpc.Channel;
 import io.grpc.StatusException;
@@ -10,10 +8,14 @@ import io.quorate.admin.v1.BackupRequest;
 import io.quorate.admin.v1.BackupResponse;
 import io.quorate.admin.v1.ClusterServiceGrpc;
 import io.quorate.admin.v1.Copy;
+import io.quorate.admin.v1.FoundRequest;
+import io.quorate.admin.v1.FoundResponse;
 import io.quorate.admin.v1.GetStatusRequest;
 import io.quorate.admin.v1.GetStatusResponse;
 import io.quorate.admin.v1.MovingQueue;
 import io.quorate.admin.v1.Node;
+import io.quorate.admin.v1.RecoverRequest;
+import io.quorate.admin.v1.RecoverResponse;
 import io.quorate.admin.v1.UpgradeRequest;
 import io.quorate.admin.v1.UpgradeResponse;
 import io.quorate.raftqueue.api.tls.ClusterKey;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -163,6 +166,32 @@ final class ClusterCommand extends CommandGroup {
         reply,
         "the cluster is founded; these nodes get their replicas when they start: "
             + NodeCommand.list(reply.getAbsentNodesList()));
+  }
+
+  @Command(
+      name = "recover",
+      description = {
+        "Show how the cluster would continue without the nodes that do not answer.",
+        "",
+        "Nothing changes until you accept that plan. Do so only if those nodes can never return"
+            + " with their data. The command needs --key, since no user can log in without a"
+            + " majority."
+      },
+      footer = {
+        "  quorate --key /var/lib/quorate/data/operator.key cluster recover",
+        "  quorate --key /var/lib/quorate/data/operator.key cluster recover --accept-loss-of 2,3"
+      })
+  void recover(
+      @Option(
+              names = "--accept-loss-of",
+              paramLabel = "NODE",
+              split = ",",
+              description = "Apply the plan. Name exactly the nodes that it lists as silent.")
+          @Nullable List<Integer> lost) {
+    RecoverRequest request =
+        RecoverRequest.newBuilder().addAllAcceptedLoss(lost == null ? List.of() : lost).build();
+    RecoverResponse reply = root.call(ClusterServiceGrpc.getRecoverMethod(), request);
+    root.print(reply, out -> RecoveryText.print(reply, out));
   }
 
   @Command(

@@ -1,6 +1,5 @@
 package io.quorate.admin.cli;
 
-import java.util.concurrent.TimeUnit;
 import io.quorate.admin.v1.ClusterServiceGrpc;
 import io.quorate.admin.v1.GetStatusRequest;
 import io.quorate.admin.v1.GetStatusResponse;
@@ -14,6 +13,7 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -112,7 +112,9 @@ final class NodeCommand extends CommandGroup {
     }
   }
 
-  @Command(name = "resume", description = "Let a node stay that was drained, is leaving or is to be replaced.")
+  @Command(
+      name = "resume",
+      description = "Let a node stay that was drained, is leaving or is to be replaced.")
   void resume(
       @Parameters(paramLabel = "NODE", description = "Number of the node.") int node,
       @Option(names = "--plan", description = PLAN) boolean plan) {

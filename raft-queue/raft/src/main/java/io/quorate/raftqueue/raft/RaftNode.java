@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The Raft server of this node, with the node's replicas of all groups. */
 public interface RaftNode extends AutoCloseable {
@@ -18,26 +19,20 @@ public interface RaftNode extends AutoCloseable {
   /** Returns whether this node has entries or a snapshot of a group on disk. */
   boolean isStored(int id) throws IOException;
 
-  /** Reads the end of a replica that {@link #isStored} and is not started. Reads its whole log. */
-  StoredReplica readStored(int id) throws IOException;
+  /**
+   * Describes this node's replica of a group. Reads its whole log unless it runs.
+   *
+   * @return null if it has neither an entry nor a snapshot
+   */
+  @Nullable ReplicaSummary summarize(int id) throws IOException;
 
   /**
-   * Lets a replica that is not started vote although its log was cut, unless all its other members
-   * remain. Not for a partial replica.
+   * Lets a replica that is not started vote for exactly those candidates whose logs reach an entry.
+   * That ends its doubts about entries which only lost nodes had.
+   *
+   * @param index negative for any candidate
    */
-  void acceptLoss(int id, StoredReplica replica, Set<Integer> lost) throws IOException;
-
-  /**
-   * Lets a partial replica that is not started vote for each candidate whose log reaches an entry,
-   * the last that the remaining nodes have.
-   */
-  void acceptLossAfter(int id, long term, long index) throws IOException;
-
-  /**
-   * Makes a replica that is not {@link #isStored stored} forget which entries it was to get. Its
-   * group may be founded anew, and never have them.
-   */
-  void forgetCopy(int id) throws IOException;
+  void setFloor(int id, long term, long index) throws IOException;
 
   /**
    * Makes this node the only member of a group whose majority is gone for good. All entries of its

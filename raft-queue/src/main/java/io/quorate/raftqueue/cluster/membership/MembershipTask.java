@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.cluster.membership;
 
 import io.quorate.link.v1.Location;
+import io.quorate.link.v1.RecoveryPlan;
 import io.quorate.raftqueue.api.CatalogChange.PutMembership;
 import io.quorate.raftqueue.api.ClusterId;
 import io.quorate.raftqueue.api.Membership;
@@ -12,6 +13,7 @@ import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.peer.DiskSpace;
 import io.quorate.raftqueue.cluster.peer.Members;
 import io.quorate.raftqueue.cluster.peer.NodeRpc;
+import io.quorate.raftqueue.cluster.recovery.RecoveryRecord;
 import io.quorate.raftqueue.cluster.replica.LocalGroups;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.thread.Activity;
@@ -57,8 +59,7 @@ public final class MembershipTask {
   private final CatalogReplica catalog;
   private final ClusterStatus status;
   private final DiskSpace diskSpace;
-  private final LostNodes lostNodes;
-  private final NodeRpc rpc;
+  private final RecoveryRecord losses;
   private final LocalGroups localGroups;
   private final Consumer<Membership.Node> connect;
   private final Runnable onRemoved;
@@ -95,8 +96,7 @@ public final class MembershipTask {
       CatalogReplica catalog,
       ClusterStatus status,
       DiskSpace diskSpace,
-      LostNodes lostNodes,
-      NodeRpc rpc,
+      RecoveryRecord losses,
       LocalGroups localGroups,
       Consumer<Membership.Node> connect,
       Runnable onRemoved) {
@@ -106,8 +106,7 @@ public final class MembershipTask {
     this.catalog = catalog;
     this.status = status;
     this.diskSpace = diskSpace;
-    this.lostNodes = lostNodes;
-    this.rpc = rpc;
+    this.losses = losses;
     this.localGroups = localGroups;
     this.connect = connect;
     this.onRemoved = onRemoved;
@@ -138,7 +137,7 @@ public final class MembershipTask {
     }
     followAsNode(current);
     // Version 0 is the configuration, which may be outdated.
-    if (current.version() > 0 && !current.isLevelTooLow()) {
+    if (current.version() > 0 && !current.isLevelTooLow() && !losses.isOutdated(current)) {
       for (int id : current.groups().keySet()) {
         RaftGroup group = groups.get(id);
         if (group != null && isLeader(id)) {
@@ -167,7 +166,7 @@ public final class MembershipTask {
 
   /** The nodes that get a copy of each group. After a loss they may be about to take over. */
   private List<Integer> standbysOf(Membership current) {
-    return lostNodes.areIn(current) ? List.of() : current.standbys();
+    return losses.findOpenPlan(current) != null ? List.of() : current.standbys();
   }
 
   private Roles wantedRoles(int group) {
@@ -286,16 +285,19 @@ public final class MembershipTask {
       change(moved);
       return;
     }
+    RecoveryPlan recovery = losses.findOpenPlan(current);
+    if (recovery != null) {
+      change(MembersAfterLoss.of(current, recovery, losses::isLost, config.nodeId()));
+      return;
+    }
     // A node that is silent or unfit ends the idleness, and a change of the members ends the rest.
     if (planning || (isAtRest() && Activity.PROCESS.isIdle() && ++idleRuns % IDLE_RUNS != 0)) {
       return;
     }
     planning = true;
     CompletableFuture<@Nullable Membership> planned =
-        lostNodes.areIn(current)
-            ? lostNodes.removeFrom(current, rpc)
-            : NodeRpc.gather(current.groups().keySet(), status::raftMembers)
-                .thenApply(voters -> next(current, voters));
+        NodeRpc.gather(current.groups().keySet(), status::raftMembers)
+            .thenApply(voters -> next(current, voters));
     planned.whenComplete(
         (next, failure) -> {
           planning = false;

@@ -1,6 +1,5 @@
 package io.quorate.raftqueue.cluster.membership;
 
-import java.util.Comparator;
 import io.quorate.link.v1.JoinReply;
 import io.quorate.link.v1.JoinRequest;
 import io.quorate.raftqueue.api.CatalogChange.PutMembership;
@@ -14,6 +13,8 @@ import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.catalog.CatalogCodec;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.cluster.peer.Members;
+import io.quorate.raftqueue.cluster.recovery.RecoveryRecord;
+import java.util.Comparator;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -28,19 +29,19 @@ public final class NodeAdmission {
   private final Members members;
   private final CatalogReplica catalog;
   private final ClusterStatus status;
-  private final LostNodes lostNodes;
+  private final RecoveryRecord losses;
 
   public NodeAdmission(
       int nodeId,
       Members members,
       CatalogReplica catalog,
       ClusterStatus status,
-      LostNodes lostNodes) {
+      RecoveryRecord losses) {
     this.nodeId = nodeId;
     this.members = members;
     this.catalog = catalog;
     this.status = status;
-    this.lostNodes = lostNodes;
+    this.losses = losses;
   }
 
   /** Makes another node a member. See {@link io.quorate.raftqueue.link.LinkListener#join}. */
@@ -59,6 +60,9 @@ public final class NodeAdmission {
     }
     if (current.isLevelTooLow()) {
       return CompletableFuture.failedFuture(RefusedException.levelTooLow());
+    }
+    if (losses.isOutdated(current)) {
+      return RefusedException.future(Reason.UNAVAILABLE, "the cluster is recovering");
     }
     Release release =
         new Release(request.getRelease(), request.getMinLevel(), request.getMaxLevel());
@@ -83,7 +87,7 @@ public final class NodeAdmission {
                 ? replaced.id()
                 : nextNumber();
     boolean keepsNumber = replaced != null && replaced.id() == number;
-    if (!keepsNumber && (current.nodes().containsKey(number) || lostNodes.contains(number))) {
+    if (!keepsNumber && (current.nodes().containsKey(number) || losses.isRefused(number))) {
       return RefusedException.future(
           Reason.PRECONDITION_FAILED,
           ("node.id %d belongs to another node, or did: expected a new number, or none. To give a"
@@ -161,7 +165,7 @@ public final class NodeAdmission {
   /** A catalog that went back may not know a lost node, whose number is refused all the same. */
   private int nextNumber() {
     int number = members.nextNumber();
-    while (lostNodes.contains(number)) {
+    while (losses.isRefused(number)) {
       number++;
     }
     return number;
@@ -182,7 +186,7 @@ public final class NodeAdmission {
   /** Tells the operator what to do about a new node at the address of a member. */
   private String explainOccupied(Membership.Node member) {
     String advice;
-    if (member.state() == State.LEAVING || lostNodes.contains(member.id())) {
+    if (member.state() == State.LEAVING || losses.isRefused(member.id())) {
       advice = "That node is being removed, and the new node can join afterwards";
     } else if (status.isReachable(member.id())) {
       advice = "That node is running, so give the new node another cluster.address";

@@ -1,6 +1,6 @@
 /**
  * Decides which nodes are members, which have the replicas and which lead, and brings the Raft
- * groups in line with that, also after the loss of a majority.
+ * groups in line with that.
  */
 @NullMarked
 package io.quorate.raftqueue.cluster.membership;

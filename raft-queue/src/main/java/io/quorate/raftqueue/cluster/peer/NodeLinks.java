@@ -77,6 +77,11 @@ public final class NodeLinks {
     return inbound.stream().anyMatch(link -> link.node() == other);
   }
 
+  /** Sends a message to a node on its link to this one, if it has one. */
+  public void tell(int other, FromNode message) {
+    inbound.stream().filter(link -> link.node() == other).forEach(link -> link.send(message));
+  }
+
   /** Nodes whose frontends are connected to this node, itself included. */
   public Set<Integer> connectedFrontends() {
     Set<Integer> nodes = new HashSet<>();

@@ -12,6 +12,7 @@ import io.quorate.link.v1.MessagesQuery;
 import io.quorate.link.v1.MessagesReply;
 import io.quorate.link.v1.QuarantineReply;
 import io.quorate.link.v1.QuarantineRequest;
+import io.quorate.link.v1.RecoveryQuery;
 import io.quorate.link.v1.RecoveryReply;
 import io.quorate.link.v1.ReplicaReply;
 import io.quorate.link.v1.SnapshotRead;
@@ -44,6 +45,7 @@ import java.util.function.ObjLongConsumer;
 public final class NodeRpc {
 
   private static final long STATUS_TIMEOUT_MS = 1_000;
+  private static final long RECOVERY_TIMEOUT_MS = 3_000;
   private static final long USAGE_TIMEOUT_MS = 3_000;
   private static final long MESSAGES_TIMEOUT_MS = 5_000;
   private static final long ADMIN_TIMEOUT_MS = 10_000;
@@ -225,10 +227,12 @@ public final class NodeRpc {
     }
   }
 
-  /** The replicas that another node had on its disk when it started. */
-  public CompletableFuture<RecoveryReply> storedReplicas(int other) {
+  /** See {@code Survey}. */
+  public CompletableFuture<RecoveryReply> recovery(int other, RecoveryQuery query) {
     return request(
-            other, STATUS_TIMEOUT_MS, (message, id) -> message.getRecoveryQueryBuilder().setId(id))
+            other,
+            RECOVERY_TIMEOUT_MS,
+            (message, id) -> message.setRecoveryQuery(query.toBuilder().setId(id)))
         .thenApply(FromNode::getRecovery);
   }
 

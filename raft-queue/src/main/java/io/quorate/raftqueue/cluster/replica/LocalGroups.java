@@ -100,10 +100,10 @@ public final class LocalGroups {
   /**
    * Continues the repairs of replicas that differ; before any group is added.
    *
-   * @param lostNodes those that earlier recoveries have stored
+   * @param isRecovery whether this start continues without lost nodes
    */
-  public void resumeRepairs(Set<Integer> lostNodes) throws IOException {
-    differing.load(!lostNodes.containsAll(config.settings().get(ClusterSettings.LOST)));
+  public void resumeRepairs(boolean isRecovery) throws IOException {
+    differing.load(isRecovery);
   }
 
   /** Returns the group of the catalog, which is not started yet. */

@@ -1,6 +1,5 @@
 package io.quorate.raftqueue.cluster.replica;
 
-import io.quorate.raftqueue.cluster.peer.Standings;
 import com.google.protobuf.ByteString;
 import io.quorate.link.v1.AdminReply;
 import io.quorate.link.v1.AdminRequest;
@@ -20,6 +19,7 @@ import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.cluster.backup.BackupSnapshots;
+import io.quorate.raftqueue.cluster.peer.Standings;
 import io.quorate.raftqueue.link.InboundLink;
 import io.quorate.raftqueue.raft.NotProposedException;
 import io.quorate.raftqueue.raft.RaftGroup;

@@ -2,13 +2,13 @@ package io.quorate.raftqueue.cluster.peer;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.Map;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.link.LinkIdentity;
 import io.quorate.raftqueue.link.PeerLink;
 import io.quorate.raftqueue.link.RecordingListener;
 import io.quorate.raftqueue.link.TestLinkServer;
 import io.quorate.raftqueue.settings.SettingValues;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -175,6 +176,15 @@ public interface ClusterStatus {
    * @throws RefusedException unless this node is empty, and a majority of the listed nodes runs
    */
   List<Integer> found();
+
+  /**
+   * Asks all nodes for their replicas, and plans how the cluster would continue without those that
+   * do not answer. Fails with {@link RefusedException} if no plan is possible.
+   *
+   * @param accepted none to change nothing. Otherwise they must be exactly the nodes that do not
+   *     answer, and the other nodes start again and recover
+   */
+  CompletableFuture<RecoveryOutlook> recover(Set<Integer> accepted);
 
   /** Begins a backup of all groups. */
   Backup backup();

@@ -51,7 +51,9 @@ public record Problem(
     OPERATION_FAILED,
     QUEUE_QUARANTINED,
     LEVEL_TOO_LOW,
-    NOT_FOUNDED;
+    NOT_FOUNDED,
+    RECOVERY_WAITS,
+    NEWER_DATA;
 
     public String label() {
       return name().toLowerCase(Locale.ROOT);

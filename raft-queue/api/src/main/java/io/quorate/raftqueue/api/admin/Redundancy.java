@@ -110,7 +110,8 @@ public record Redundancy(List<Quorum> groups) {
                 lacking == 1 ? "has" : "have",
                 replication,
                 nodes < replication
-                    ? "add " + (replication - nodes == 1 ? "a node" : replication - nodes + " nodes")
+                    ? "add "
+                        + (replication - nodes == 1 ? "a node" : replication - nodes + " nodes")
                     : "further nodes have yet to get theirs");
     return List.of(Problem.notice(Problem.Kind.REPLICAS_MISSING, null, null, text));
   }

@@ -6,10 +6,9 @@ import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.link.route.Route;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.RaftNode;
+import io.quorate.raftqueue.raft.ReplicaSummary;
 import io.quorate.raftqueue.raft.ReplicatedState;
-import io.quorate.raftqueue.raft.StoredReplica;
 import io.quorate.raftqueue.raft.election.ElectionClock;
-import io.quorate.raftqueue.raft.ratis.storage.CutMark;
 import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.raft.ratis.stream.StreamNegotiator;
 import io.quorate.raftqueue.thread.DaemonThreads;
@@ -17,7 +16,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -42,6 +40,7 @@ import org.apache.ratis.thirdparty.com.google.common.base.Throwables;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
 import org.apache.ratis.util.ExitUtils;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -288,35 +287,25 @@ public final class RatisNode implements RaftNode {
   }
 
   @Override
-  public StoredReplica readStored(int id) throws IOException {
-    return files(id).read();
-  }
-
-  @Override
-  public void acceptLoss(int id, StoredReplica replica, Set<Integer> lost) throws IOException {
-    // A log that was cut may no longer name the others.
-    if (replica.holders().size() <= 1
-        || !Collections.disjoint(replica.holders(), lost)
-        || !Collections.disjoint(CutMark.formerVoters(directory(id)), lost)) {
-      files(id).acceptLoss();
+  public synchronized @Nullable ReplicaSummary summarize(int id) throws IOException {
+    ReplicaFiles files = files(id);
+    if (!files.exist()) {
+      return null;
     }
+    RatisGroup running = groups.stream().filter(group -> group.id() == id).findAny().orElse(null);
+    return running == null ? files.read() : files.summarize(running);
   }
 
   @Override
-  public void acceptLossAfter(int id, long term, long index) throws IOException {
-    files(id).acceptLossAfter(TermIndex.valueOf(term, index));
-  }
-
-  @Override
-  public void forgetCopy(int id) throws IOException {
-    files(id).acceptLoss();
+  public void setFloor(int id, long term, long index) throws IOException {
+    files(id).setFloor(index < 0 ? null : TermIndex.valueOf(term, index));
   }
 
   @Override
   public void continueAlone(int id) throws IOException {
     ReplicaFiles files = files(id);
     files.setOnlyMember(files.read(), addresses.members(List.of(config.node())).get(0));
-    files.acceptLoss();
+    files.setFloor(null);
   }
 
   @Override

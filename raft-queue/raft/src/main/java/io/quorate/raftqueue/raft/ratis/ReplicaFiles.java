@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
-import io.quorate.raftqueue.raft.StoredReplica;
+import io.quorate.raftqueue.raft.ReplicaSummary;
 import io.quorate.raftqueue.raft.ratis.storage.CopiedSnapshot;
 import io.quorate.raftqueue.raft.ratis.storage.CutMark;
 import io.quorate.raftqueue.raft.ratis.storage.OpenSegment;
@@ -25,6 +25,7 @@ import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
@@ -96,22 +97,25 @@ final class ReplicaFiles {
     }
   }
 
-  /** Lets the replica vote with whatever it has, because the members that had more are gone. */
-  void acceptLoss() throws IOException {
-    Files.deleteIfExists(directory.resolve(NewReplicaGuard.FILE));
-    endOtherDoubts();
-  }
-
-  /** Lets the replica vote for each candidate that has an entry. */
-  void acceptLossAfter(TermIndex needed) throws IOException {
-    NewReplicaGuard.write(directory.resolve(NewReplicaGuard.FILE), needed);
-    endOtherDoubts();
-  }
-
-  private void endOtherDoubts() throws IOException {
+  /**
+   * Lets the replica vote for each candidate that has an entry, because the members that had more
+   * are gone.
+   *
+   * @param needed null for any candidate
+   */
+  void setFloor(@Nullable TermIndex needed) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return;
+    }
+    if (needed == null) {
+      Files.deleteIfExists(directory.resolve(NewReplicaGuard.FILE));
+    } else {
+      NewReplicaGuard.write(directory.resolve(NewReplicaGuard.FILE), needed);
+    }
     Files.deleteIfExists(directory.resolve(LostLogGuard.FILE));
     Files.deleteIfExists(directory.resolve(CutMark.FILE));
     deleteFetched();
+    DurableFiles.forceDirectory(directory);
   }
 
   /** New messages may get the positions that the lost entries had given to others. */
@@ -127,20 +131,12 @@ final class ReplicaFiles {
   }
 
   /** Reads the end of the log and the members. Reads the whole log. */
-  StoredReplica read() throws IOException {
+  ReplicaSummary read() throws IOException {
     repair();
     last = newestSnapshot();
     Path file = log.resolve(VoteFiles.MEMBERS);
     members = Files.exists(file) ? LogEntryProto.parseFrom(Files.readAllBytes(file)) : null;
-    long writtenMs = 0;
-    List<LogSegmentPath> segments =
-        DurableFiles.list(log).stream()
-            .map(LogSegmentPath::matchLogSegment)
-            .filter(Objects::nonNull)
-            .sorted(Comparator.comparing(LogSegmentPath::getStartEnd))
-            .toList();
-    for (LogSegmentPath segment : segments) {
-      writtenMs = Math.max(writtenMs, Files.getLastModifiedTime(segment.getPath()).toMillis());
+    for (LogSegmentPath segment : segments()) {
       LogSegment.readSegmentFile(
           segment.getPath().toFile(),
           segment.getStartEnd(),
@@ -150,11 +146,28 @@ final class ReplicaFiles {
           null,
           this::readEntry);
     }
-    RaftConfigurationProto current =
+    return summarize(
         members == null
             ? RaftConfigurationProto.getDefaultInstance()
-            : members.getConfigurationEntry();
-    return new StoredReplica(
+            : members.getConfigurationEntry(),
+        new LostLogGuard(directory, last::getIndex).lacksLog()
+            || !new NewReplicaGuard(directory).admits(last));
+  }
+
+  /** As {@link #read}, for a replica that runs. It reads no log. */
+  ReplicaSummary summarize(RatisGroup running) throws IOException {
+    last = running.lastEntry();
+    return summarize(
+        running.members().areKnown()
+            ? LogProtoUtils.toLogEntryProto(running.machine().division().getRaftConf(), null, 0)
+                .getConfigurationEntry()
+            : RaftConfigurationProto.getDefaultInstance(),
+        running.machine().lacksLog());
+  }
+
+  private ReplicaSummary summarize(RaftConfigurationProto current, boolean isPartial)
+      throws IOException {
+    return new ReplicaSummary(
         last.getTerm(),
         last.getIndex(),
         Stream.of(current.getPeersList(), current.getOldPeersList())
@@ -162,9 +175,20 @@ final class ReplicaFiles {
             .map(PeerIds::nodes)
             .toList(),
         PeerIds.nodes(current.getListenersList()),
-        writtenMs,
-        new LostLogGuard(directory, last::getIndex).lacksLog()
-            || !new NewReplicaGuard(directory).admits(last));
+        segments().stream()
+            .mapToLong(segment -> segment.getPath().toFile().lastModified())
+            .max()
+            .orElse(0),
+        isPartial,
+        Files.exists(directory.resolve(CutMark.FILE)));
+  }
+
+  private List<LogSegmentPath> segments() throws IOException {
+    return DurableFiles.list(log).stream()
+        .map(LogSegmentPath::matchLogSegment)
+        .filter(Objects::nonNull)
+        .sorted(Comparator.comparing(LogSegmentPath::getStartEnd))
+        .toList();
   }
 
   /** Returns the last entry of each snapshot. */
@@ -197,7 +221,7 @@ final class ReplicaFiles {
    * from this file; so the file gets the index after the last entry. The leader then writes the
    * same members to the log at this index. Atomic.
    */
-  void setOnlyMember(StoredReplica replica, RaftPeer self) throws IOException {
+  void setOnlyMember(ReplicaSummary replica, RaftPeer self) throws IOException {
     LogEntryProto entry =
         LogEntryProto.newBuilder()
             .setTerm(replica.term())

@@ -3,10 +3,8 @@ package io.quorate.raftqueue.raft.ratis;
 import static io.quorate.raftqueue.raft.ratis.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import io.quorate.raftqueue.api.system.DurableFiles;
-import io.quorate.raftqueue.raft.StoredReplica;
+import io.quorate.raftqueue.raft.ReplicaSummary;
 import io.quorate.raftqueue.raft.ratis.storage.CutMark;
 import io.quorate.raftqueue.raft.ratis.storage.VoteFiles;
 import java.nio.charset.StandardCharsets;
@@ -20,6 +18,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two of three members are gone for good, and the third one continues alone. */
 @Tag("raft")
@@ -63,34 +63,27 @@ class LostMajorityTest {
       expected.add("not committed");
       Path guard = cluster.directory(last).resolve(CutMark.FILE);
       cluster.stop(last);
-      Set<Integer> lost = Set.copyOf(founders.stream().filter(n -> n != last).toList());
 
-      StoredReplica before;
+      ReplicaSummary before;
       try (RatisNode node = RatisNode.create(cluster.config(last), List.of(), Map.of())) {
-        before = node.readStored(TestCluster.GROUP);
-        Files.writeString(guard, "9 9");
-        node.acceptLoss(TestCluster.GROUP, before, Set.of(4));
-        assertThat(guard).as("the lost node is no member of this group").exists();
-        node.acceptLoss(TestCluster.GROUP, before, lost);
-        assertThat(guard).doesNotExist();
-        Files.writeString(guard, "9 9 4");
-        node.acceptLoss(TestCluster.GROUP, before, Set.of(4));
-        assertThat(guard).as("it was a voter before the cut").doesNotExist();
-        assertThat(before.members()).containsExactly(Set.of(1, 2, 3));
-        assertThat(before.hasMajorityWithout(lost)).isFalse();
-        assertThat(before.isInEveryMajority(lost)).isFalse();
+        before = node.summarize(TestCluster.GROUP);
+        assertThat(before.voters()).containsExactly(Set.of(1, 2, 3));
         assertThat(before.writtenMs()).isBetween(1L, System.currentTimeMillis());
         assertThat(before.isPartial()).isFalse();
-        Files.writeString(guard.resolveSibling(NewReplicaGuard.FILE), "999 999");
-        assertThat(node.readStored(TestCluster.GROUP).isPartial()).isTrue();
+        assertThat(before.isCut()).isFalse();
+        Files.writeString(guard, "9 9");
+        assertThat(node.summarize(TestCluster.GROUP).isCut()).isTrue();
+        node.setFloor(TestCluster.GROUP, before.term(), before.index());
+        assertThat(node.summarize(TestCluster.GROUP)).isEqualTo(before);
+        node.setFloor(TestCluster.GROUP, 999, 999);
+        assertThat(node.summarize(TestCluster.GROUP).isPartial()).isTrue();
         node.continueAlone(TestCluster.GROUP);
       } // and the process dies before the group starts
       try (RatisNode node = RatisNode.create(cluster.config(last), List.of(), Map.of())) {
-        StoredReplica after = node.readStored(TestCluster.GROUP);
-        assertThat(after.members()).containsExactly(Set.of(last));
+        ReplicaSummary after = node.summarize(TestCluster.GROUP);
+        assertThat(after.voters()).containsExactly(Set.of(last));
         assertThat(after.isPartial()).isFalse();
         assertThat(after.index()).isEqualTo(before.index());
-        assertThat(after.hasMajorityWithout(lost)).isTrue();
         assertThat(after.writtenMs()).isEqualTo(before.writtenMs());
       }
 
@@ -189,7 +182,12 @@ class LostMajorityTest {
         Path aside = node.setAside(TestCluster.GROUP);
         Path vote = Path.of("current", VoteFiles.VOTE);
         assertThat(aside.resolve("current")).isNotEmptyDirectory();
-        assertThat(aside.resolveSibling(GroupFounder.directoryName(cluster.config(stale).cluster(), TestCluster.GROUP)).resolve(vote))
+        assertThat(
+                aside
+                    .resolveSibling(
+                        GroupFounder.directoryName(
+                            cluster.config(stale).cluster(), TestCluster.GROUP))
+                    .resolve(vote))
             .hasSameTextualContentAs(aside.resolve(vote));
         assertThat(node.isStored(TestCluster.GROUP)).isFalse();
       }

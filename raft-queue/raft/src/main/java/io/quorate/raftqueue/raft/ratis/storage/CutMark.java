@@ -49,10 +49,4 @@ public record CutMark(TermIndex last, List<Integer> voters) {
       throw new IOException("invalid file " + file + ": expected a term, an index and nodes", e);
     }
   }
-
-  /** Returns the voters from before a cut that is still in doubt. */
-  public static List<Integer> formerVoters(Path directory) throws IOException {
-    CutMark doubt = read(directory.resolve(FILE));
-    return doubt == null ? List.of() : doubt.voters();
-  }
 }
