@@ -297,6 +297,30 @@ class QuorateTest {
   }
 
   @Test
+  void aRecoveryShowsEachGroupBeforeItIsAccepted() {
+    assertThat(cluster.quorate("cluster", "recover").out())
+        .startsWith(
+            """
+            Answered: 1, 4
+            Silent:   2, 3
+
+            SHARD    CONTINUES          MAY BE LOST
+            catalog  from node 4        nothing that was confirmed
+            0        from node 1        messages and acks that node 1 had not received; it last wrote at 1970-01-02T00:00:00Z
+            1        empty              all its messages
+            2        with its majority  nothing that was confirmed
+
+            Nothing has changed.""")
+        .endsWith("--accept-loss-of 2,3\n");
+  }
+
+  @Test
+  void aReplacementNeedsLevel4() {
+    assertThat(cluster.quorate("node", "replace", "2").err())
+        .contains("needs feature level 4", "quorate cluster upgrade");
+  }
+
+  @Test
   void drainAndRemoveWaitOnRequest() {
     assertThat(cluster.quorate("node", "drain", "2", "--wait", "100ms"))
         .isEqualTo(

@@ -58,7 +58,7 @@ class LostNodesTest {
                 .anyMatch(problem -> problem.text().contains(reason)));
   }
 
-  private static void publish(TestCluster cluster, int node, QueueRef queue, List<String> sent) {
+  static void publish(TestCluster cluster, int node, QueueRef queue, List<String> sent) {
     ConcurrentLinkedQueue<Outcome> outcomes = new ConcurrentLinkedQueue<>();
     for (int i = 0; i < 200; i++) {
       sent.add("m" + sent.size());
@@ -331,22 +331,12 @@ class LostNodesTest {
   }
 
   private static void continueCatalogAlone(TestCluster cluster) throws IOException {
-    RatisConfig config =
-        new RatisConfig(
-            "test",
-            () -> "",
-            1,
-            "",
-            List.of(new RatisConfig.Peer(1, "127.0.0.1", cluster.port(1))),
-            cluster.directory(1).resolve("raft"),
-            null,
-            new RatisConfig.Limits(300, 1_000, 8 << 20, 1 << 30));
-    try (RatisNode node = RatisNode.create(config, List.of(), Map.of())) {
+    try (RatisNode node = cluster.openReplicas(1)) {
       node.continueAlone(RaftGroup.CATALOG);
     }
   }
 
-  private static List<QueueRef> declareInEachShard(TestCluster cluster) throws Exception {
+  static List<QueueRef> declareInEachShard(TestCluster cluster) throws Exception {
     return List.of(
         ClusterMemberTest.declare(cluster.broker(1), "q0", 0),
         ClusterMemberTest.declare(cluster.broker(1), "q1", 1));
@@ -399,7 +389,7 @@ class LostNodesTest {
     return sent;
   }
 
-  private static void assertDeliversAll(
+  static void assertDeliversAll(
       TestCluster cluster, List<QueueRef> queues, List<List<String>> sent) throws Exception {
     cluster.awaitReady();
     for (QueueRef queue : queues) {

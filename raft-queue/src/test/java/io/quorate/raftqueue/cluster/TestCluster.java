@@ -3,6 +3,8 @@ package io.quorate.raftqueue.cluster;
 import static io.quorate.testing.Polling.within;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.raftqueue.raft.ratis.RatisNode;
+import io.quorate.raftqueue.raft.ratis.RatisConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.DeadLetterFormat;
@@ -283,6 +285,21 @@ final class TestCluster implements AutoCloseable {
             DeadLetterFormat.PLAIN,
             () -> freeSpace(id).get(),
             LoginBackends.NONE));
+  }
+
+  /** Opens the replicas of a stopped node, without starting them. */
+  RatisNode openReplicas(int id) throws IOException {
+    RatisConfig config =
+        new RatisConfig(
+            "test",
+            () -> "",
+            id,
+            "",
+            List.of(new RatisConfig.Peer(id, "127.0.0.1", port(id))),
+            directory(id).resolve("raft"),
+            null,
+            new RatisConfig.Limits(300, 1_000, 8 << 20, 1 << 30));
+    return RatisNode.create(config, List.of(), Map.of());
   }
 
   /** The simulated free disk space of a node, in bytes; unlimited by default. */

@@ -105,12 +105,16 @@ final class RecoveryPlanner {
     Replica last = replicas.values().stream().max(BY_RANK).orElseThrow();
     boolean canBeElected =
         last.isVoter() && !last.report.getIsPartial() && hasMajority(last, replicas::containsKey);
+    // Of two replicas that each name only themselves, both would be elected.
+    Predicate<Integer> stays =
+        node -> {
+          Replica replica = replicas.get(node);
+          return replica != null
+              && (node == last.node || !(last.namesOnlyItself() && replica.namesOnlyItself()));
+        };
     GroupPlan.Builder plan =
         canBeElected
-            ? from(
-                last,
-                Action.KEEP_MEMBERS,
-                members(last.report).filter(replicas::containsKey).toList())
+            ? from(last, Action.KEEP_MEMBERS, members(last.report).filter(stays).toList())
             : from(last, Action.CONTINUE_ALONE, List.of(last.node));
     return plan.setIsComplete(hasAllCommitted(last, replicas));
   }

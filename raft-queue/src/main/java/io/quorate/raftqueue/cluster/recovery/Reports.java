@@ -90,7 +90,7 @@ public final class Reports {
     return report;
   }
 
-  private static ReplicaReport.Builder encode(ReplicaSummary replica) {
+  static ReplicaReport.Builder encode(ReplicaSummary replica) {
     ReplicaReport.Builder report =
         ReplicaReport.newBuilder()
             .setTerm(replica.term())
