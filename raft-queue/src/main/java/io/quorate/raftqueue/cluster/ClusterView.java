@@ -204,7 +204,7 @@ final class ClusterView implements ClusterStatus {
     all.addAll(
         Redundancy.findMissingReplicas(
             this,
-            member.catalog.membership(),
+            member.members.current(),
             member.config.settings().get(ClusterSettings.REPLICATION)));
     return all;
   }

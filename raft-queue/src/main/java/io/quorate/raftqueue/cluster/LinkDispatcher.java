@@ -92,11 +92,9 @@ final class LinkDispatcher implements LinkListener {
               .recoveryOrders
               .answer(link.node(), message.getRecoveryQuery())
               .thenAccept(
-                  reply -> {
-                    if (reply != null) { // Otherwise the other node asks again.
-                      link.send(FromNode.newBuilder().setRecovery(reply).build());
-                    }
-                  });
+                  answer ->
+                      answer.ifPresent(
+                          reply -> link.send(FromNode.newBuilder().setRecovery(reply).build())));
       case REPLICA_QUERY,
           TRANSFER,
           MESSAGES_QUERY,

@@ -6,14 +6,12 @@ import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.recovery.CrashingSteps;
-import io.quorate.raftqueue.raft.ratis.RatisConfig;
 import io.quorate.raftqueue.raft.ratis.RatisNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -65,8 +63,7 @@ class InterruptedRecoveryTest {
       throws IOException {
     Path data = cluster.directory(node);
     ClusterConfig config =
-        ClusterConfig.of(
-            "test", node, List.of(new ClusterConfig.Node(node, "127.0.0.1", 1)), data);
+        ClusterConfig.of("test", node, List.of(new ClusterConfig.Node(node, "127.0.0.1", 1)), data);
     steps.storePlan(config);
     Path saved = directory.resolve("saved" + node);
     copy(data, saved);
@@ -97,7 +94,8 @@ class InterruptedRecoveryTest {
   private static List<Object> describe(RatisNode raft, Path data) throws IOException {
     List<Object> all = new ArrayList<>();
     for (int group = -1; group < 2; group++) {
-      all.add(CrashingSteps.describe(raft, group).map(one -> one.toBuilder().clearWrittenMs().build()));
+      all.add(
+          CrashingSteps.describe(raft, group).map(one -> one.toBuilder().clearWrittenMs().build()));
     }
     try (Stream<Path> files = Files.walk(data)) {
       files.sorted().forEach(all::add);

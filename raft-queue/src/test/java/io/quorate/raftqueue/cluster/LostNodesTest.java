@@ -21,7 +21,6 @@ import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.api.system.FreePort;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ratis.GroupFounder;
-import io.quorate.raftqueue.raft.ratis.RatisConfig;
 import io.quorate.raftqueue.raft.ratis.RatisNode;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -30,7 +29,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
@@ -322,7 +320,8 @@ class LostNodesTest {
 
   /** Returns the end of a replica as its node tells it to a node that recovers; -1 for none. */
   private static long toldIndex(TestCluster cluster, int node, int shard) {
-    RecoveryReply reply = cluster.member(node).recoveryOrders.answer(node, QUERY).join();
+    RecoveryReply reply =
+        cluster.member(node).recoveryOrders.answer(node, QUERY).join().orElseThrow();
     return reply.getReport().getReplicasList().stream()
         .filter(replica -> replica.getGroup() == shard)
         .mapToLong(ReplicaReport::getIndex)
@@ -389,8 +388,8 @@ class LostNodesTest {
     return sent;
   }
 
-  static void assertDeliversAll(
-      TestCluster cluster, List<QueueRef> queues, List<List<String>> sent) throws Exception {
+  static void assertDeliversAll(TestCluster cluster, List<QueueRef> queues, List<List<String>> sent)
+      throws Exception {
     cluster.awaitReady();
     for (QueueRef queue : queues) {
       assertDelivers(cluster, 1, queue, sent.get(queue.shard()));

@@ -3,8 +3,6 @@ package io.quorate.raftqueue.cluster;
 import static io.quorate.testing.Polling.within;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.raft.ratis.RatisNode;
-import io.quorate.raftqueue.raft.ratis.RatisConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.DeadLetterFormat;
@@ -18,6 +16,8 @@ import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.membership.ClusterJoin;
 import io.quorate.raftqueue.link.LinkSettings;
 import io.quorate.raftqueue.queue.storage.PagingSettings;
+import io.quorate.raftqueue.raft.ratis.RatisConfig;
+import io.quorate.raftqueue.raft.ratis.RatisNode;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.shard.ShardSettings;
 import java.io.IOException;

@@ -126,7 +126,8 @@ public record Membership(
 
   /** The next version, in which a node leaves and a new one takes its place. */
   public Membership withSuccessor(Node leaving, Node successor) {
-    SortedMap<Integer, Node> changed = with(successor).nodes;
+    SortedMap<Integer, Node> changed = new TreeMap<>(nodes);
+    changed.put(successor.id(), successor);
     changed.put(leaving.id(), leaving.withState(State.LEAVING));
     return new Membership(version + 1, level, changed, shards, founding, clusterId);
   }

@@ -49,7 +49,9 @@ public final class ReplicaReadiness implements Problem.Source {
     Map<Integer, Standing> unready = new TreeMap<>();
     // On an empty disk a replica does not know yet that it votes, or has not even started.
     for (ClusterStatus.Group group : status.groups()) {
-      if (status.voters(group).contains(node) && !status.hasData(node, group.id())) {
+      if (group.members().contains(node)
+          && status.voters(group).contains(node)
+          && !status.hasData(node, group.id())) {
         unready.put(group.id(), Standing.BEHIND);
       }
     }

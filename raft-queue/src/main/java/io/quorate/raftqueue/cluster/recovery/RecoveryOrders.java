@@ -14,13 +14,13 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Shows an operator the plan of a recovery, and passes its acceptance on. Each remaining node then
@@ -137,8 +137,8 @@ public final class RecoveryOrders {
             });
   }
 
-  /** Answers the query of a node. Completes with null if this node cannot answer yet. */
-  public CompletableFuture<@Nullable RecoveryReply> answer(int asker, RecoveryQuery query) {
+  /** Answers the query of a node. The reply is empty if this node cannot answer yet. */
+  public CompletableFuture<Optional<RecoveryReply>> answer(int asker, RecoveryQuery query) {
     return onDisk(
         () -> {
           List<Integer> lost = query.getAcceptedLossList();
@@ -153,11 +153,11 @@ public final class RecoveryOrders {
         });
   }
 
-  private interface DiskWork<T extends @Nullable Object> {
+  private interface DiskWork<T> {
     T run() throws IOException;
   }
 
-  private <T extends @Nullable Object> CompletableFuture<T> onDisk(DiskWork<T> work) {
+  private <T> CompletableFuture<T> onDisk(DiskWork<T> work) {
     return CompletableFuture.supplyAsync(
         () -> {
           try {

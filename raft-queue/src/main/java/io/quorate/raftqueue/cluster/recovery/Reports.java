@@ -16,6 +16,7 @@ import io.quorate.raftqueue.raft.RaftNode;
 import io.quorate.raftqueue.raft.ReplicaSummary;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -106,12 +107,12 @@ public final class Reports {
   /**
    * Returns this node's reply to another one. Blocks.
    *
-   * @return null until a recovery has read the replicas, because the asker would take them for lost
+   * @return none until a recovery has read the replicas, because the asker would take them for lost
    */
-  public @Nullable RecoveryReply reply(int asker, RecoveryQuery query) throws IOException {
+  Optional<RecoveryReply> reply(int asker, RecoveryQuery query) throws IOException {
     NodeReport report = isRunning ? read().build() : atRest;
     if (report == null) {
-      return null;
+      return Optional.empty();
     }
     if (query.getIsForPlan() && report.getOrderCount() > 0) {
       record.addAsker(asker);
@@ -120,7 +121,7 @@ public final class Reports {
     report.getReplicasList().forEach(one -> reply.addReplicasBuilder().setGroup(one.getGroup()));
     RecoveryPlan plan =
         record.sharedPlan(); // If it is null, this node makes none without the asker.
-    return (plan == null ? reply : reply.setPlan(plan)).build();
+    return Optional.of((plan == null ? reply : reply.setPlan(plan)).build());
   }
 
   /**
@@ -133,16 +134,14 @@ public final class Reports {
     expected.removeIf(record::isRefused);
     expected.stream().filter(node -> !links.isReachable(node)).forEach(callBack::accept);
     expected.addAll(record.askers());
-    RecoveryReply own = reply(self, RecoveryQuery.getDefaultInstance());
+    Optional<RecoveryReply> own = reply(self, RecoveryQuery.getDefaultInstance());
     RecoveryQuery query = RecoveryQuery.newBuilder().setIsForPlan(isForPlan).build();
     return NodeRpc.gather(
             links.peers().stream().map(PeerLink::node).toList(), node -> rpc.recovery(node, query))
         .thenApply(
             replies -> {
               Map<Integer, RecoveryReply> all = new TreeMap<>(replies);
-              if (own != null) {
-                all.put(self, own);
-              }
+              own.ifPresent(reply -> all.put(self, reply));
               return new Survey(self, all, expected);
             });
   }

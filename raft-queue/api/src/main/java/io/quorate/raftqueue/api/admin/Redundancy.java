@@ -89,7 +89,7 @@ public record Redundancy(List<Quorum> groups) {
    */
   public static List<Problem> findMissingReplicas(
       ClusterStatus status, Membership current, int replication) {
-    if (current.nodes().size() == 1) {
+    if (current.version() == 0 || current.nodes().size() == 1) {
       return List.of();
     }
     long lacking =
