@@ -31,13 +31,7 @@ class InterruptedRecoveryTest {
       cluster.startAll();
       // Shard 0 is on the nodes 1 to 3, and keeps its members. Shard 1 is on the nodes 2 to 4.
       List<QueueRef> queues = LostNodesTest.declareInEachShard(cluster);
-      List<List<String>> sent = List.of(new ArrayList<>(), new ArrayList<>());
-      for (QueueRef queue : queues) {
-        List<String> texts = sent.get(queue.shard());
-        LostNodesTest.publish(cluster, 2, queue, texts);
-        TestCluster.await(
-            () -> cluster.member(2).replicas.get(queue.shard()).stats().messages() == texts.size());
-      }
+      List<List<String>> sent = LostNodesTest.fillAtNode2(cluster, queues);
       List.of(1, 2, 3, 4, 5).forEach(cluster::stop);
       CrashingSteps steps = new CrashingSteps(LOST);
       for (int node : REMAINING) {

@@ -13,10 +13,13 @@ import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.RecoveryAcceptedException;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.RemovedException;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.admin.RecoveryOutlook;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.api.system.FreePort;
 import io.quorate.raftqueue.raft.RaftGroup;
@@ -56,7 +59,7 @@ class LostNodesTest {
                 .anyMatch(problem -> problem.text().contains(reason)));
   }
 
-  static void publish(TestCluster cluster, int node, QueueRef queue, List<String> sent) {
+  private static void publish(TestCluster cluster, int node, QueueRef queue, List<String> sent) {
     ConcurrentLinkedQueue<Outcome> outcomes = new ConcurrentLinkedQueue<>();
     for (int i = 0; i < 200; i++) {
       sent.add("m" + sent.size());
@@ -373,17 +376,23 @@ class LostNodesTest {
    */
   private List<List<String>> stopWithPartialCopies(TestCluster cluster, List<QueueRef> queues)
       throws Exception {
+    List<List<String>> sent = fillAtNode2(cluster, queues);
+    List.of(1, 2, 3, 4).forEach(cluster::stop);
+    for (int shard = 0; shard < 2; shard++) {
+      DurableFiles.delete(replicaOfNode1(cluster, shard));
+      Files.move(directory.resolve("saved" + shard), replicaOfNode1(cluster, shard));
+    }
+    return sent;
+  }
+
+  /** Fills a queue of each shard, and returns its messages when node 2 has all of them. */
+  static List<List<String>> fillAtNode2(TestCluster cluster, List<QueueRef> queues) {
     List<List<String>> sent = List.of(new ArrayList<>(), new ArrayList<>());
     for (QueueRef queue : queues) {
       List<String> texts = sent.get(queue.shard());
       publish(cluster, 2, queue, texts);
       TestCluster.await(
           () -> cluster.member(2).replicas.get(queue.shard()).stats().messages() == texts.size());
-    }
-    List.of(1, 2, 3, 4).forEach(cluster::stop);
-    for (int shard = 0; shard < 2; shard++) {
-      DurableFiles.delete(replicaOfNode1(cluster, shard));
-      Files.move(directory.resolve("saved" + shard), replicaOfNode1(cluster, shard));
     }
     return sent;
   }
@@ -393,6 +402,35 @@ class LostNodesTest {
     cluster.awaitReady();
     for (QueueRef queue : queues) {
       assertDelivers(cluster, 1, queue, sent.get(queue.shard()));
+    }
+  }
+
+  @Test
+  void anAcceptedPlanReachesEachRemainingNodeAndOutlastsItsRestart() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 5)) {
+      cluster.startAll();
+      List<QueueRef> queues = declareInEachShard(cluster);
+      List<List<String>> sent = fillAtNode2(cluster, queues);
+      List.of(3, 4, 5).forEach(cluster::stop);
+      ClusterStatus asked = cluster.member(2).status();
+      TestCluster.await(() -> Stream.of(3, 4, 5).noneMatch(cluster.member(2).links::isConnected));
+      TestCluster.await(() -> Stream.of(3, 4, 5).noneMatch(asked::isReachable));
+
+      RecoveryOutlook outlook = asked.recover(Set.of(3, 4, 5)).get(30, TimeUnit.SECONDS);
+
+      assertThat(outlook.answered()).containsExactly(1, 2);
+      assertThat(outlook.groups())
+          .map(RecoveryOutlook.Group::hasMajority)
+          .containsExactly(false, true, false);
+      for (int node : outlook.answered()) {
+        assertThat(cluster.member(node).failed())
+            .failsWithin(LIMIT)
+            .withThrowableThat()
+            .withCauseInstanceOf(RecoveryAcceptedException.class);
+        cluster.stop(node);
+        cluster.start(node);
+      }
+      assertDeliversAll(cluster, queues, sent);
     }
   }
 
