@@ -8,7 +8,7 @@ imagePullSecrets: []
 # The number of nodes. Before you lower it, remove the last node from the cluster.
 replicas: 3
 
-# The first pods found the cluster, the others join it. Kubernetes refuses a later change.
+# The first pods found the cluster, the others join it. Kubernetes refuses a later change. With fewer replicas than founders, a new cluster waits for "quorate cluster found".
 founders: 3
 # Founders that have lost their volume, 0 for the first pod: they join with a new number.
 lostVolumes: []

@@ -120,7 +120,7 @@ class NodeProcessTest {
     node.toHandle().destroy();
     output.append(rest(reader));
     assertThat(exitCode(node)).isEqualTo(ExitCode.STOPPED.number());
-    assertThat(output.toString()).contains("has no leader").doesNotContain("\tat ");
+    assertThat(output.toString()).contains("waits for the nodes [2]").doesNotContain("\tat ");
   }
 
   @Test
