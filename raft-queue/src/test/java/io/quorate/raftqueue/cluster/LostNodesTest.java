@@ -166,6 +166,7 @@ class LostNodesTest {
       cluster.lose(3, 4);
       cluster.start(1);
       awaitRecoveryWait(cluster, 1, "waiting for node 2");
+      assertThatThrownBy(() -> admit(cluster, 0)).hasMessageContaining("is recovering");
       cluster.start(2);
 
       assertDeliversAll(cluster, queues, sent);

@@ -137,12 +137,16 @@ public final class RecoveryRecord {
   }
 
   /**
-   * Returns whether a membership may be outdated by a recovery. No node may get a replica then,
-   * because it might be one that the plan did not know, and have newer data.
+   * Returns whether a recovery may yet overrule a membership. No node may join or get a replica
+   * then, because the plan does not know it, and it might have newer data.
    */
   public boolean isOutdated(Membership current) {
     RecoveryPlan open = findOpenPlan(current);
-    return open != null && open.getIsShared();
+    return needsPlan() || (open != null && open.getIsShared());
+  }
+
+  private boolean needsPlan() {
+    return !stored.getPlan().getLostList().containsAll(order);
   }
 
   @Nullable RecoveryPlan sharedPlan() {
@@ -178,7 +182,7 @@ public final class RecoveryRecord {
    * crash.
    */
   synchronized void addAsker(int node) throws IOException {
-    if (!askers().contains(node) && !stored.getPlan().getLostList().containsAll(order)) {
+    if (!askers().contains(node) && needsPlan()) {
       store(stored.toBuilder().clearOrder().addAllOrder(order).addAskers(node));
     }
   }
