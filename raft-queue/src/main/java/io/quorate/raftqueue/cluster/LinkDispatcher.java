@@ -8,6 +8,7 @@ import io.quorate.link.v1.Ping;
 import io.quorate.link.v1.Removed;
 import io.quorate.link.v1.ToNode;
 import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.ReleaseException;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.cluster.membership.MembershipTask;
@@ -22,9 +23,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Passes each event and message of a link to the part of this node that handles it. */
 final class LinkDispatcher implements LinkListener {
+  private static final Logger LOG = LoggerFactory.getLogger(LinkDispatcher.class);
 
   /** An idle node pings all others, and answers their pings, within a moment. */
   private static final long REPORT_LIFE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -94,7 +98,15 @@ final class LinkDispatcher implements LinkListener {
               .thenAccept(
                   answer ->
                       answer.ifPresent(
-                          reply -> link.send(FromNode.newBuilder().setRecovery(reply).build())));
+                          reply -> link.send(FromNode.newBuilder().setRecovery(reply).build())))
+              .exceptionally(
+                  failure -> {
+                    LOG.warn(
+                        "cannot report the replicas to node {}: {}",
+                        link.node(),
+                        RefusedException.cause(failure).toString());
+                    return null;
+                  });
       case REPLICA_QUERY,
           TRANSFER,
           MESSAGES_QUERY,

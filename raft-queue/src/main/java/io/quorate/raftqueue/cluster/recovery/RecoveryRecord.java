@@ -183,7 +183,11 @@ public final class RecoveryRecord {
    */
   synchronized void addAsker(int node) throws IOException {
     if (!askers().contains(node) && needsPlan()) {
-      store(stored.toBuilder().clearOrder().addAllOrder(order).addAskers(node));
+      store(
+          stored.toBuilder()
+              .clearOrder()
+              .addAllOrder(union(stored.getOrderList(), order))
+              .addAskers(node));
     }
   }
 
