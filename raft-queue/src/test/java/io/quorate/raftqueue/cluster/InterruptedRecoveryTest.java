@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
-import io.quorate.raftqueue.cluster.recovery.CrashingSteps;
+import io.quorate.raftqueue.cluster.recovery.RecoverySteps;
 import io.quorate.raftqueue.raft.ratis.RatisNode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,14 +26,14 @@ class InterruptedRecoveryTest {
   @TempDir Path directory;
 
   @Test
-  void aCrashAfterEachStepEndsInTheSameReplicas() throws Exception {
+  void aCrashAfterEachWriteEndsInTheSameReplicas() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 5)) {
       cluster.startAll();
       // Shard 0 is on the nodes 1 to 3, and keeps its members. Shard 1 is on the nodes 2 to 4.
       List<QueueRef> queues = LostNodesTest.declareInEachShard(cluster);
       List<List<String>> sent = LostNodesTest.fillAtNode2(cluster, queues);
       List.of(1, 2, 3, 4, 5).forEach(cluster::stop);
-      CrashingSteps steps = new CrashingSteps(LOST);
+      RecoverySteps steps = new RecoverySteps(LOST);
       for (int node : REMAINING) {
         try (RatisNode raft = cluster.openReplicas(node)) {
           steps.report(node, raft);
@@ -41,7 +41,7 @@ class InterruptedRecoveryTest {
       }
 
       for (int node : REMAINING) {
-        crashAtEachStep(cluster, node, steps);
+        crashAtEachWrite(cluster, node, steps);
       }
 
       // The stored plan is applied without the setting.
@@ -52,36 +52,42 @@ class InterruptedRecoveryTest {
     }
   }
 
-  /** Leaves the node as after a crash in its second step. */
-  private void crashAtEachStep(TestCluster cluster, int node, CrashingSteps steps)
+  /** Leaves the node as after a crash in the middle of its writes. */
+  private void crashAtEachWrite(TestCluster cluster, int node, RecoverySteps steps)
       throws IOException {
     Path data = cluster.directory(node);
-    ClusterConfig config =
-        ClusterConfig.of("test", node, List.of(new ClusterConfig.Node(node, "127.0.0.1", 1)), data);
-    steps.storePlan(config);
-    Path saved = directory.resolve("saved" + node);
-    copy(data, saved);
-    List<Object> expected;
-    int count;
+    steps.storePlan(config(node, data));
+    List<Path> crashes = new ArrayList<>();
+    Path watched =
+        WatchedFiles.watch(
+            data,
+            () -> {
+              crashes.add(directory.resolve("crash-" + node + "-" + crashes.size()));
+              copy(data, crashes.get(crashes.size() - 1));
+            });
+    try (RatisNode raft = cluster.openReplicas(node, watched)) {
+      RecoverySteps.apply(config(node, watched), raft);
+    }
+    List<Object> expected = startAgain(cluster, node);
+    assertThat(crashes).hasSizeGreaterThan(10);
+
+    for (Path crash : crashes) {
+      copy(crash, data);
+      assertThat(startAgain(cluster, node)).as("after %s", crash.getFileName()).isEqualTo(expected);
+    }
+    copy(crashes.get(crashes.size() / 2), data);
+  }
+
+  private static List<Object> startAgain(TestCluster cluster, int node) throws IOException {
     try (RatisNode raft = cluster.openReplicas(node)) {
-      count = steps.apply(config, raft, Integer.MAX_VALUE);
-      expected = describe(raft, data);
+      RecoverySteps.apply(config(node, cluster.directory(node)), raft);
+      return describe(raft, cluster.directory(node));
     }
-    assertThat(count).isGreaterThanOrEqualTo(3);
-    for (int crash = 1; crash <= count; crash++) {
-      copy(saved, data);
-      try (RatisNode raft = cluster.openReplicas(node)) {
-        steps.apply(config, raft, crash);
-      }
-      try (RatisNode raft = cluster.openReplicas(node)) {
-        assertThat(steps.apply(config, raft, Integer.MAX_VALUE)).as("steps again").isPositive();
-        assertThat(describe(raft, data)).as("after a crash in step %d", crash).isEqualTo(expected);
-      }
-    }
-    copy(saved, data);
-    try (RatisNode raft = cluster.openReplicas(node)) {
-      steps.apply(config, raft, 2);
-    }
+  }
+
+  private static ClusterConfig config(int node, Path data) {
+    return ClusterConfig.of(
+        "test", node, List.of(new ClusterConfig.Node(node, "127.0.0.1", 1)), data);
   }
 
   /** Returns the replicas, and the names of all files, also of those that are set aside. */
@@ -89,7 +95,7 @@ class InterruptedRecoveryTest {
     List<Object> all = new ArrayList<>();
     for (int group = -1; group < 2; group++) {
       all.add(
-          CrashingSteps.describe(raft, group).map(one -> one.toBuilder().clearWrittenMs().build()));
+          RecoverySteps.describe(raft, group).map(one -> one.toBuilder().clearWrittenMs().build()));
     }
     try (Stream<Path> files = Files.walk(data)) {
       files.sorted().forEach(all::add);

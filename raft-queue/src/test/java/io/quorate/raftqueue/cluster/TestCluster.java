@@ -289,6 +289,10 @@ final class TestCluster implements AutoCloseable {
 
   /** Opens the replicas of a stopped node, without starting them. */
   RatisNode openReplicas(int id) throws IOException {
+    return openReplicas(id, directory(id));
+  }
+
+  RatisNode openReplicas(int id, Path data) throws IOException {
     RatisConfig config =
         new RatisConfig(
             "test",
@@ -296,7 +300,7 @@ final class TestCluster implements AutoCloseable {
             id,
             "",
             List.of(new RatisConfig.Peer(id, "127.0.0.1", port(id))),
-            directory(id).resolve("raft"),
+            data.resolve("raft"),
             null,
             new RatisConfig.Limits(300, 1_000, 8 << 20, 1 << 30));
     return RatisNode.create(config, List.of(), Map.of());
