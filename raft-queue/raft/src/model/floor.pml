@@ -1,5 +1,5 @@
 /*
- * The one floor that is to replace the guards. It is the higher of two entries. A leader or its snapshot has named the firm
+ * The floor, as the class Floor has it. It is the higher of two entries. A leader or its snapshot has named the firm
  * one, and a cut has left the other in doubt. Both are durable, so a restart changes nothing.
  */
 
@@ -51,6 +51,15 @@ inline floorOnSnapshot() {
 
 /* The reports of the other members can lower this entry. */
 #define lowerableFloor (noReports -> 0 : (reportsLowerAny -> max(doubt, r[VICTIM].floor) : doubt))
+
+/* The leader a has all that was committed up to its term, and the victim has acknowledged nothing in a later one. */
+#define canReportAlone \
+  (!noReports && a != VICTIM && doubt > last(a) && (r[a].term == r[VICTIM].term || anyLeaderReports))
+
+inline lowerToLeader() {
+  printf("%c learns where the log of the leader %c ends\n", name[VICTIM], name[a]);
+  doubt = last(a)
+}
 
 /* All remaining nodes have stopped their groups and reported their logs before the plan exists. */
 inline floorOnRecovery() {

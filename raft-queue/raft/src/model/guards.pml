@@ -1,4 +1,4 @@
-/* The four guards that the product runs. Only the victim ever needs LostLogGuard and CutLogGuard. */
+/* The four guards of release 0.3.0, under the names of its classes. Only the victim ever needs LostLogGuard and CutLogGuard. */
 
 byte target, storedTarget, guardTerm;  /* These are the fields and the file of LostLogGuard. */
 

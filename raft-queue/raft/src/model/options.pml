@@ -21,7 +21,7 @@ hidden byte noLostLog, noNewReplica, noCutLog, noEmptyFollower, noSnapshotCheck;
 /* Each of these options takes out or weakens a rule of the floor. */
 hidden byte noCutFloor, noMemberFloor, noAddFloor, noSnapshotFloor, noBlank, noNewEntry, noHolders, noFloorTerm;
 hidden byte noReports, noFormerVoters, noRecoveryFloor, addTakesCommit, reportsLowerAny, recoveryDeletes, cutReplaces;
-hidden byte endsWhenForced, forgetsOldVoters;
+hidden byte endsWhenForced, forgetsOldVoters, anyLeaderReports;
 
 /* These options say what the search looks for. */
 hidden byte checksLeaders, checksEntries, checksElections, checksReturn;
@@ -92,6 +92,7 @@ inline readOptions() {
     cutReplaces = take("cut-replaces");
     endsWhenForced = take("ends-when-forced");
     forgetsOldVoters = take("forgets-old-voters");
+    anyLeaderReports = take("any-leader-reports");
 
     checksLeaders = take("two-leaders");
     checksEntries = take("lost-entry");

@@ -375,6 +375,7 @@ active proctype group() {
             :: d_step { append(); skip }
             :: chooseNumber(canEndSnapshot); d_step { install() }
             fi
+          :: usesFloor && canReportAlone -> d_step { lowerToLeader() }
           :: usesFloor && (isBlank(VICTIM) || mayAdd) ->
             if
             :: choose(b, canGetFloor);

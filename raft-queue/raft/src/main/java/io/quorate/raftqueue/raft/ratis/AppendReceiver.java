@@ -48,8 +48,9 @@ final class AppendReceiver implements AppendService {
   public CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request)
       throws IOException {
     RaftServer current = server();
-    RatisGroup group = started(request.getServerRequest());
+    RatisGroup group = admitted(request.getServerRequest(), request.getLeaderTerm());
     if (group != null) {
+      group.floor().onAppend(request);
       group.machine().onAppend(request);
       group.onAppend(request);
     }
@@ -89,11 +90,11 @@ final class AppendReceiver implements AppendService {
   /**
    * Returns the group of a request; null if it is unknown.
    *
-   * @throws IOException if the request is meant for another node; if the group is starting, when
-   *     Ratis would process a part of the request; if the replica sits out; or if the leader is
-   *     gone for good, and its entries would replace later ones
+   * @throws IOException if the request is meant for another node; if the leader is gone for good,
+   *     and its entries would replace later ones; or if the {@link Admission} refuses it
    */
-  private @Nullable RatisGroup started(RaftRpcRequestProto header) throws IOException {
+  private @Nullable RatisGroup admitted(RaftRpcRequestProto header, long leaderTerm)
+      throws IOException {
     String wrongReceiver = identity.findWrongReceiver(header);
     if (wrongReceiver != null) {
       throw new IOException(wrongReceiver);
@@ -102,11 +103,9 @@ final class AppendReceiver implements AppendService {
       throw new IOException("the sender was removed from the cluster");
     }
     RatisGroup group = groups.find(header.getRaftGroupId());
-    if (group != null && !group.isStarted()) {
-      throw new IOException("group " + group.id() + " is starting");
-    }
-    if (group != null && group.isSittingOut()) {
-      throw new IOException("the replica of group " + group.id() + " sits out");
+    String refusal = group == null ? null : group.admission().ofLeader(leaderTerm);
+    if (refusal != null) {
+      throw new IOException(refusal);
     }
     return group;
   }
@@ -121,9 +120,10 @@ final class AppendReceiver implements AppendService {
     }
     int promiseMs = group.promiseFor(request);
     return group.voting().guard().mayAcknowledge(reply.getTerm(), promiseMs, System.nanoTime())
-        ? EmptyFollowerGuard.mark(
-            Promise.state(reply, promiseMs, group.election().state() == Election.State.NAPPING),
-            group.voting())
+        ? group
+            .floor()
+            .describe(
+                Promise.state(reply, promiseMs, group.election().state() == Election.State.NAPPING))
         : null;
   }
 
@@ -134,7 +134,7 @@ final class AppendReceiver implements AppendService {
     if (request.hasSnapshotChunk() && !REQUEST_ID.matcher(id).matches()) {
       throw new IOException("invalid request of a snapshot: expected a UUID, got " + id);
     }
-    RatisGroup group = started(request.getServerRequest());
+    RatisGroup group = admitted(request.getServerRequest(), request.getLeaderTerm());
     if (group == null) {
       throw new IOException("this node has no replica of the group");
     }

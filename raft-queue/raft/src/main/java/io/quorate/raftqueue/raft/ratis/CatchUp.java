@@ -58,7 +58,7 @@ final class CatchUp {
     heardNanos = nowNanos;
     compare(appliedIndex, nowNanos);
     if (target == NO_TARGET) {
-      target = leaderIndex;
+      target = Math.max(0, leaderIndex); // a founder is empty until it has the first entry
       targetNanos = nowNanos;
     }
   }

@@ -109,8 +109,7 @@ final class ElectionCandidate {
         return;
       }
       // Ratis elects an only voter without any vote, even while a second one is being added.
-      if (group.members().all().size() <= 2
-          && (group.machine().lacksLog() || group.cutLog().isInDoubt())) {
+      if (group.members().all().size() <= 2 && group.admission().ofElectionWithoutVotes() != null) {
         return;
       }
       if (info.getLeaderId() != null && !group.isSittingOut()) {

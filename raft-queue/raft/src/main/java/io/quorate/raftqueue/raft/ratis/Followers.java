@@ -7,8 +7,11 @@ import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftConfiguration;
@@ -244,22 +247,26 @@ final class Followers {
   }
 
   /**
-   * Returns whether each majority that has a certain follower also has this leader, or another
-   * follower that has accepted an append which was sent after a time.
+   * Returns whether each majority of the old and of the new voters has a node that has forced an
+   * entry. A follower that has lost its disk does not count, whatever it has acknowledged.
    */
-  boolean confirmWithout(RaftPeerId id, RaftConfiguration members, long sinceNanos) {
-    for (Collection<RaftPeer> peers :
-        List.of(members.getCurrentPeers(), members.getPreviousPeers())) {
-      long witnesses =
-          Arrays.stream(quorum(followers, peers).followers)
-              .filter(other -> !other.id.equals(id) && other.lease.isRenewedSince(sinceNanos))
-              .count();
-      if (witnesses < (peers.size() - 1) / 2
-          && peers.stream().anyMatch(peer -> peer.getId().equals(id))) {
-        return false;
+  boolean hasHolders(RaftPeerId blank, long index) {
+    RaftServer.Division division = group.machine().division();
+    RaftConfiguration members = division.getRaftConf();
+    Set<RaftPeerId> holders = new HashSet<>();
+    for (Follower follower : followers) {
+      if (!follower.id.equals(blank) && follower.appender.getFollower().getMatchIndex() >= index) {
+        holders.add(follower.id);
       }
     }
-    return true;
+    if (division.getRaftLog().getFlushIndex() >= index) {
+      holders.add(division.getId());
+    }
+    return Stream.of(members.getCurrentPeers(), members.getPreviousPeers())
+        .allMatch(
+            voters ->
+                voters.stream().filter(voter -> !holders.contains(voter.getId())).count()
+                    <= voters.size() / 2);
   }
 
   /** Returns whether a follower has the log up to an index, and has replied just now. */

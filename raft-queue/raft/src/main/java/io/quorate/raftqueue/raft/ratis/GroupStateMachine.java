@@ -15,8 +15,6 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
-import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -54,8 +52,6 @@ final class GroupStateMachine extends BaseStateMachine {
   private volatile long configurationTerm;
 
   private volatile RaftServer.@Nullable Division division;
-  private volatile @Nullable LostLogGuard lostLog;
-  private volatile @Nullable NewReplicaGuard newReplica;
   private volatile @Nullable LogCache logCache;
   private volatile boolean closing;
   private volatile @Nullable Throwable startFailure;
@@ -83,9 +79,7 @@ final class GroupStateMachine extends BaseStateMachine {
 
   private void load(RaftStorage storage) throws IOException {
     try {
-      newReplica = new NewReplicaGuard(storage.getStorageDir().getRoot().toPath());
-      lostLog = new LostLogGuard(storage.getStorageDir().getRoot().toPath(), this::lastStoredIndex);
-      group.cutLog().load(storage.getStorageDir().getRoot().toPath());
+      group.floor().load(storage.getStorageDir().getRoot().toPath());
       RatisInternals.wrapVoteFile(storage, file -> new VoteWriter(file, division()));
       snapshots.init(storage);
       restore(snapshots.getLatestSnapshot());
@@ -265,39 +259,26 @@ final class GroupStateMachine extends BaseStateMachine {
   }
 
   /** Notes how far the leader is. Called for each append and each heartbeat. */
-  void onAppend(AppendEntriesRequestProto request) throws IOException {
-    // The commit index of the request itself ends at the entries that this replica has. A new
-    // leader has not committed its last entries yet, and names them in its first request.
-    long committed = -1;
-    for (int i = 0; i < request.getCommitInfosCount(); i++) {
-      committed = Math.max(committed, request.getCommitInfos(i).getCommitIndex());
-    }
-    newReplica().endIf(this::isOnDisk);
+  void onAppend(AppendEntriesRequestProto request) {
     if (request.getInitializing()) {
       catchUp.onAppendToNewMember();
-      newReplica().onAppendToNewMember(request.getLeaderTerm(), committed);
-      return;
-    }
-    long index =
-        Math.max(committed, request.hasPreviousLog() ? request.getPreviousLog().getIndex() : -1);
-    catchUp.onAppend(request.getLeaderTerm(), index, updaterIndex(), System.nanoTime());
-    LostLogGuard guard = lostLog;
-    if (guard != null) {
-      guard.onAppend(request.getLeaderTerm(), index);
+    } else {
+      catchUp.onAppend(
+          request.getLeaderTerm(), lastIndexNamedBy(request), updaterIndex(), System.nanoTime());
     }
   }
 
-  private NewReplicaGuard newReplica() {
-    return Objects.requireNonNull(newReplica, "the group has started");
-  }
-
-  private boolean isOnDisk(TermIndex committed) {
-    return lastStoredIndex() >= committed.getIndex() && group.lastEntry().compareTo(committed) >= 0;
-  }
-
-  /** See {@link LostLogGuard} and {@link NewReplicaGuard}. */
-  boolean lacksLog() {
-    return Objects.requireNonNull(lostLog).lacksLog() || !newReplica().admits(group.lastEntry());
+  /**
+   * Returns an index that the leader's log has. The commit index of the request itself ends at the
+   * entries that this replica has. A new leader has not committed its last entries yet, and names
+   * them in its first request.
+   */
+  static long lastIndexNamedBy(AppendEntriesRequestProto request) {
+    long index = request.hasPreviousLog() ? request.getPreviousLog().getIndex() : -1;
+    for (int i = 0; i < request.getCommitInfosCount(); i++) {
+      index = Math.max(index, request.getCommitInfos(i).getCommitIndex());
+    }
+    return index;
   }
 
   /** Ratis has accepted a chunk of a snapshot. */
@@ -322,35 +303,6 @@ final class GroupStateMachine extends BaseStateMachine {
   /** Returns the last entry that Ratis has applied. The {@link Applier} may be further. */
   long updaterIndex() {
     return getLastAppliedTermIndex().getIndex();
-  }
-
-  /**
-   * Returns whether a candidate has all that this replica may have acknowledged, as far as Ratis
-   * cannot tell from the log. The request may be this replica's own.
-   */
-  boolean admitElection(RequestVoteRequestProto request) {
-    LostLogGuard guard = lostLog;
-    // An empty candidate names no entry, or one of term 0.
-    TermIndexProto last = request.getCandidateLastEntry();
-    return guard != null
-        && group.isStarted()
-        && guard.admitElection(
-            last.getTerm() > 0 ? last.getIndex() : -1,
-            request.getPreVote(),
-            group.voting()::hasVoted)
-        && newReplica().admits(TermIndex.valueOf(last))
-        && group.cutLog().admits(TermIndex.valueOf(last))
-        && !lacksInstalledSnapshot(request);
-  }
-
-  /**
-   * Until the state has read an installed snapshot, Ratis compares candidates with an older one.
-   */
-  boolean lacksInstalledSnapshot(RequestVoteRequestProto request) {
-    return group.installer().isRestoring()
-        && TermIndex.valueOf(request.getCandidateLastEntry())
-                .compareTo(group.installer().lastEntry())
-            < 0;
   }
 
   long lastStoredIndex() {

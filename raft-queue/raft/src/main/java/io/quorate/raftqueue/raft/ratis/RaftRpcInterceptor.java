@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>A request that is meant for another node is refused, see {@link RaftIdentity}.
+ *   <li>The {@link Admission} of the group may refuse a request.
  *   <li>A vote is durable, with its directory entry, before its reply is sent.
  *   <li>Votes are sent only if the {@code VoteGuard} of the group permits it. A replica that joins
  *       does not vote before it has a part of the log: its node may have lost its disk.
@@ -122,30 +123,23 @@ final class RaftRpcInterceptor implements ServerInterceptor {
       return Status.UNAVAILABLE.withDescription(wrongReceiver);
     }
     RatisGroup group = groups.find(header.getRaftGroupId());
-    if (group != null && group.isSittingOut()) {
-      return Status.ABORTED.withDescription("the replica sits out");
+    String refusal =
+        groups.refuses(header)
+            ? "the sender was removed from the cluster"
+            : refusal(group, message);
+    return refusal == null ? null : Status.ABORTED.withDescription(refusal);
+  }
+
+  private static @Nullable String refusal(@Nullable RatisGroup group, Object message) {
+    if (group == null) {
+      return null; // Ratis names the unknown group
     }
-    if (group != null && message instanceof StartLeaderElectionRequestProto && !group.isStarted()) {
-      return Status.ABORTED.withDescription("the replica is not running");
+    if (message instanceof RequestVoteRequestProto request) {
+      return group.admission().ofVote(request);
     }
-    boolean isSurvey = CutLogGuard.isSurvey(header);
-    if (group != null
-        && (isSurvey || message instanceof StartLeaderElectionRequestProto)
-        && group.installer().isRestoring()) {
-      return Status.ABORTED.withDescription(SnapshotInstaller.RESTORES);
-    }
-    if (group != null
-        && message instanceof RequestVoteRequestProto request
-        && !isSurvey
-        && !group.machine().admitElection(request)) {
-      return Status.ABORTED.withDescription("the replica does not have its log yet");
-    }
-    if (group != null && message instanceof ReadIndexRequestProto && group.leadsWithoutLease()) {
-      return Status.ABORTED.withDescription("the leader has no lease");
-    }
-    return groups.refuses(header)
-        ? Status.ABORTED.withDescription("the sender was removed from the cluster")
-        : null;
+    return message instanceof ReadIndexRequestProto
+        ? group.admission().ofRead()
+        : group.admission().ofHandover();
   }
 
   /** Returns the header of a request; null for a request that no node sends by gRPC. */
@@ -237,7 +231,7 @@ final class RaftRpcInterceptor implements ServerInterceptor {
           .onVote(candidate, request.getCandidateTerm(), reply.getServerReply().getSuccess());
       return !reply.getServerReply().getSuccess()
           || (group.members().areKnown()
-              && !group.machine().lacksInstalledSnapshot(request)
+              && group.admission().ofVote(request) == null
               && group
                   .voting()
                   .guard()

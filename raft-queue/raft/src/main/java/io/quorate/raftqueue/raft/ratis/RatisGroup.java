@@ -67,7 +67,8 @@ final class RatisGroup implements RaftGroup {
   private final AppendTurns appendTurns = new AppendTurns();
 
   private final FollowerAppends appends = new FollowerAppends(this);
-  private final CutLogGuard cutLog = new CutLogGuard(this);
+  private final ReplicaFloor floor = new ReplicaFloor(this);
+  private final Admission admission = new Admission(this);
   private final SnapshotInstaller installer;
   private final RatisCalls calls = new RatisCalls();
   private final GroupSleep sleep = new GroupSleep(this);
@@ -319,8 +320,22 @@ final class RatisGroup implements RaftGroup {
     return installer;
   }
 
-  CutLogGuard cutLog() {
-    return cutLog;
+  ReplicaFloor floor() {
+    return floor;
+  }
+
+  Admission admission() {
+    return admission;
+  }
+
+  Admission.Mode mode() {
+    if (!isStarted()) {
+      return closed ? Admission.Mode.CLOSED : Admission.Mode.STARTING;
+    }
+    if (sitsOut) {
+      return Admission.Mode.SITTING_OUT;
+    }
+    return installer.isRestoring() ? Admission.Mode.RESTORING : Admission.Mode.SERVING;
   }
 
   /**
@@ -362,7 +377,7 @@ final class RatisGroup implements RaftGroup {
     RatisInternals.wrapFlushListener(current, ratis -> ShortCommit.onForce(shortCommit, ratis));
     machine.onLogOpened();
     started = true;
-    cutLog.watch();
+    floor.watch();
   }
 
   boolean hasShortPath() {

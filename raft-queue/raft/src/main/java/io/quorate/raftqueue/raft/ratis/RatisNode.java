@@ -9,6 +9,7 @@ import io.quorate.raftqueue.raft.RaftNode;
 import io.quorate.raftqueue.raft.ReplicaSummary;
 import io.quorate.raftqueue.raft.ReplicatedState;
 import io.quorate.raftqueue.raft.election.ElectionClock;
+import io.quorate.raftqueue.raft.election.Floor;
 import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.raft.ratis.stream.StreamNegotiator;
 import io.quorate.raftqueue.thread.DaemonThreads;
@@ -34,7 +35,6 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.com.google.common.base.Throwables;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
@@ -298,14 +298,14 @@ public final class RatisNode implements RaftNode {
 
   @Override
   public void setFloor(int id, long term, long index) throws IOException {
-    files(id).setFloor(index < 0 ? null : TermIndex.valueOf(term, index));
+    files(id).setFloor(Floor.entry(term, index));
   }
 
   @Override
   public void continueAlone(int id) throws IOException {
     ReplicaFiles files = files(id);
     files.setOnlyMember(files.read(), addresses.members(List.of(config.node())).get(0));
-    files.setFloor(null);
+    files.setFloor(Floor.NO_ENTRY);
   }
 
   @Override

@@ -1,9 +1,11 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.raft.Checksums.Position;
 import io.quorate.raftqueue.raft.ReplicaSummary;
+import io.quorate.raftqueue.raft.election.Floor;
 import io.quorate.raftqueue.raft.ratis.storage.CopiedSnapshot;
-import io.quorate.raftqueue.raft.ratis.storage.CutMark;
+import io.quorate.raftqueue.raft.ratis.storage.FloorFiles;
 import io.quorate.raftqueue.raft.ratis.storage.OpenSegment;
 import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.raft.ratis.storage.SpareSegments;
@@ -41,6 +43,7 @@ final class ReplicaFiles {
 
   private final Path directory;
   private final Path log;
+  private final FloorFiles floors;
 
   private TermIndex last = TermIndex.INITIAL_VALUE;
   private @Nullable LogEntryProto members;
@@ -51,11 +54,13 @@ final class ReplicaFiles {
   ReplicaFiles(Path directory) {
     this.directory = directory;
     this.log = directory.resolve("current");
+    this.floors = new FloorFiles(directory);
   }
 
   /** Removes what a crash has left in the log. Call before anything reads it. */
   void repair() throws IOException {
     new VoteFiles(log).restore();
+    floors.migrate(log);
     OpenSegment.cut(log);
     SpareSegments.clear(log);
     restoreSnapshotDirectory();
@@ -100,20 +105,14 @@ final class ReplicaFiles {
   /**
    * Lets the replica vote for each candidate that has an entry, because the members that had more
    * are gone.
-   *
-   * @param needed null for any candidate
    */
-  void setFloor(@Nullable TermIndex needed) throws IOException {
+  void setFloor(Position needed) throws IOException {
     if (!Files.isDirectory(directory)) {
       return;
     }
-    if (needed == null) {
-      Files.deleteIfExists(directory.resolve(NewReplicaGuard.FILE));
-    } else {
-      NewReplicaGuard.write(directory.resolve(NewReplicaGuard.FILE), needed);
-    }
-    Files.deleteIfExists(directory.resolve(LostLogGuard.FILE));
-    Files.deleteIfExists(directory.resolve(CutMark.FILE));
+    new VoteFiles(log).restore();
+    floors.migrate(log);
+    floors.write(Floor.afterRecovery(needed));
     deleteFetched();
     DurableFiles.forceDirectory(directory);
   }
@@ -150,8 +149,7 @@ final class ReplicaFiles {
         members == null
             ? RaftConfigurationProto.getDefaultInstance()
             : members.getConfigurationEntry(),
-        new LostLogGuard(directory, last::getIndex).lacksLog()
-            || !new NewReplicaGuard(directory).admits(last));
+        floors.read());
   }
 
   /** As {@link #read}, for a replica that runs. It reads no log. */
@@ -162,11 +160,10 @@ final class ReplicaFiles {
             ? LogProtoUtils.toLogEntryProto(running.machine().division().getRaftConf(), null, 0)
                 .getConfigurationEntry()
             : RaftConfigurationProto.getDefaultInstance(),
-        running.machine().lacksLog());
+        running.floor().current());
   }
 
-  private ReplicaSummary summarize(RaftConfigurationProto current, boolean isPartial)
-      throws IOException {
+  private ReplicaSummary summarize(RaftConfigurationProto current, Floor floor) throws IOException {
     return new ReplicaSummary(
         last.getTerm(),
         last.getIndex(),
@@ -179,8 +176,8 @@ final class ReplicaFiles {
             .mapToLong(segment -> segment.getPath().toFile().lastModified())
             .max()
             .orElse(0),
-        isPartial,
-        Files.exists(directory.resolve(CutMark.FILE)));
+        floor.isPartial(FloorFiles.position(last)),
+        floor.isInDoubt());
   }
 
   private List<LogSegmentPath> segments() throws IOException {

@@ -32,8 +32,6 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class SnapshotInstaller {
-  static final String RESTORES = "the replica is reading a snapshot";
-
   private static final long MAX_WAIT_S = 60;
 
   private final RatisGroup group;
@@ -154,9 +152,10 @@ final class SnapshotInstaller {
     if (request.getSnapshotChunk().getFileChunksCount() == 0) {
       snapshots.receiveCopy(request.getSnapshotChunk());
     }
+    group.floor().onSnapshot(request.getLeaderTerm(), last);
+    isRestoring = true;
     installed = last;
     unread = request;
-    isRestoring = true;
     if (log.getNextIndex() > last.getIndex()) {
       // Ratis purges only the segments that end within the snapshot.
       log.truncate(last.getIndex()).orTimeout(MAX_WAIT_S, TimeUnit.SECONDS).join();

@@ -84,7 +84,6 @@ final class StreamLogAppender extends LogAppenderBase
   private final SideHeartbeats sideHeartbeats;
   private final FollowerPromises promises;
   private final SnapshotGate gate;
-  private final EmptyFollowerGuard emptyGuard;
   private final RatisConfig config;
   private final KeptSignal signal = new KeptSignal();
   private final PendingAppends pending = new PendingAppends();
@@ -98,6 +97,12 @@ final class StreamLogAppender extends LogAppenderBase
   private final ReentrantLock sending = new ReentrantLock();
 
   private volatile @Nullable LeaderStream stream;
+
+  /** Belongs to the current stream. */
+  private volatile FloorGrant grant;
+
+  /** Holds for the first stream, which may open after a faster founder has completed a majority. */
+  private boolean wasFounding;
 
   /**
    * Whether the follower has replied on the current stream. Until then only one append is sent,
@@ -137,7 +142,8 @@ final class StreamLogAppender extends LogAppenderBase
     this.promises = new FollowerPromises(group, lease, config);
     this.node = Objects.requireNonNull(PeerIds.nodeOf(follower.getId()));
     this.gate = new SnapshotGate(group, node, this::triggerHeartbeat);
-    this.emptyGuard = new EmptyFollowerGuard(group, division, follower.getId());
+    this.wasFounding = FloorGrant.isFounding(division.getRaftLog());
+    this.grant = new FloorGrant(group, division, follower.getId(), false);
     this.maxBytesInFlight = config.limits().appendBytesInFlight();
     this.config = config;
   }
@@ -215,7 +221,9 @@ final class StreamLogAppender extends LogAppenderBase
     }
     current = connector.connect(this);
     synchronized (lock) {
-      emptyGuard.onConnect();
+      boolean isFounding = wasFounding || FloorGrant.isFounding(getRaftLog());
+      grant = new FloorGrant(group, getServer(), getFollowerId(), isFounding);
+      wasFounding = false;
       hasReplied = false;
       stream = current;
     }
@@ -330,10 +338,12 @@ final class StreamLogAppender extends LogAppenderBase
 
   private void sendAppend(LeaderStream current, boolean heartbeat) throws IOException {
     AppendEntriesRequestProto request;
+    FloorGrant ofStream;
     synchronized (lock) {
       if (stream != current) {
         return;
       }
+      ofStream = grant;
       request = newAppend(promises.beginCall(), heartbeat || mustStayEmpty());
       if (request == null) {
         return;
@@ -351,7 +361,8 @@ final class StreamLogAppender extends LogAppenderBase
     if (pending.bytes() >= SideHeartbeats.LARGE_BYTES) {
       sideHeartbeats.prepare();
     }
-    AppendEntriesRequestProto.Builder completed = promises.complete(request, isLevel());
+    AppendEntriesRequestProto.Builder completed =
+        ofStream.complete(promises.complete(request, isLevel()));
     if (request.getEntriesCount() > 0) {
       // Followers apply in the batches of the leader's updater, and not for each entry.
       completed.setLeaderCommit(
@@ -422,8 +433,8 @@ final class StreamLogAppender extends LogAppenderBase
         }
       }
       case SEND_FILES, INSTALL_COPY -> {
-        if (!hasReplied) {
-          sendAppend(current, true); // a snapshot lacks what the NewReplicaGuard needs
+        if (grant.isNaming()) {
+          sendAppend(current, true);
         }
         sendSnapshot(current, snapshot, verdict == SnapshotGate.Verdict.SEND_FILES);
       }
@@ -473,7 +484,7 @@ final class StreamLogAppender extends LogAppenderBase
   @Override
   public @Nullable SnapshotInfo shouldInstallSnapshot() {
     long silentMs = getFollower().getLastRpcResponseTime().elapsedTimeMs();
-    if (!emptyGuard.mayFill() || silentMs > 2L * config.limits().electionTimeoutMaxMs()) {
+    if (!grant.mayFill() || silentMs > 2L * config.limits().electionTimeoutMaxMs()) {
       return null;
     }
     long next = getFollower().getNextIndex();
@@ -531,7 +542,7 @@ final class StreamLogAppender extends LogAppenderBase
   }
 
   private boolean mustStayEmpty() {
-    return getFollower().getNextIndex() == 0 && !emptyGuard.mayFill();
+    return getFollower().getNextIndex() == 0 && !grant.mayFill();
   }
 
   /** Returns whether no more entries may be sent until the follower replies. */
@@ -581,8 +592,8 @@ final class StreamLogAppender extends LogAppenderBase
   }
 
   /**
-   * The heartbeat overtakes entries, so it commits nothing. It names the leader's last entry, as
-   * the {@link LostLogGuard} of an emptied follower expects.
+   * The heartbeat overtakes entries, so it commits nothing. It names the leader's last entry, as an
+   * emptied follower of release 0.3.0 expects.
    */
   @Override
   public void sendSideHeartbeat(LeaderStream side) throws IOException {
@@ -601,7 +612,7 @@ final class StreamLogAppender extends LogAppenderBase
       return;
     }
     getFollower().updateLastRpcResponseTime();
-    if (!EmptyFollowerGuard.isFromEmptyLog(reply)) {
+    if (!FloorFields.isFromBlank(reply)) {
       promises.onReply(reply);
     }
     if (reply.getResult() == AppendResult.NOT_LEADER) {
@@ -640,14 +651,14 @@ final class StreamLogAppender extends LogAppenderBase
     notifyLogAppender();
   }
 
-  /** See {@link EmptyFollowerGuard}. */
+  /** See {@link FloorGrant}. */
   private boolean counts(LeaderStream from, AppendEntriesReplyProto reply) {
-    boolean isEmpty = EmptyFollowerGuard.isFromEmptyLog(reply);
-    if (!isEmpty && emptyGuard.mayFill()) {
+    boolean isBlank = FloorFields.isFromBlank(reply);
+    if (!isBlank && grant.mayFill() && !grant.isNaming()) {
       return true;
     }
     synchronized (lock) {
-      return stream == from ? emptyGuard.admit(reply) : !isEmpty;
+      return stream == from ? grant.admit(reply) : !isBlank;
     }
   }
 

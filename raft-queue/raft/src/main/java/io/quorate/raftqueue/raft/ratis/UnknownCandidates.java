@@ -12,8 +12,8 @@ import org.apache.ratis.server.storage.RaftStorageMetadata;
 /**
  * Votes for a candidate whose addition this replica has missed. Ratis refuses such a candidate,
  * although it may be the only one with all committed entries. The candidate counts the votes by its
- * own members, which is safe as long as no voter has lost entries: see {@link LostLogGuard} and
- * {@link NewReplicaGuard}.
+ * own members, which is safe because a voter that has lost entries goes by its {@link
+ * ReplicaFloor}.
  */
 final class UnknownCandidates {
   private UnknownCandidates() {}
@@ -29,7 +29,7 @@ final class UnknownCandidates {
     RaftServer.Division division = group.machine().division();
     RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
     if (reply.getServerReply().getSuccess()
-        || CutLogGuard.isSurvey(request.getServerRequest())
+        || LogSurvey.isQuestion(request.getServerRequest())
         || division.getRaftConf().getCurrentPeers().stream()
             .anyMatch(peer -> peer.getId().equals(candidate))) {
       return reply;

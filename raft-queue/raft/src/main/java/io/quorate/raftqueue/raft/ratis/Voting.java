@@ -94,10 +94,11 @@ final class Voting {
   private CompletableFuture<RequestVoteReplyProto> send(
       RequestVoteRequestProto request, VoteChannels channels) throws IOException {
     try {
-      boolean isTransfer = prepareRequest(request.getPreVote(), request.getCandidateTerm());
-      if (!group.machine().admitElection(request)) {
-        throw new IOException("this replica does not have its log yet");
+      String refusal = group.admission().ofOwnVote(request);
+      if (refusal != null) {
+        throw new IOException(refusal);
       }
+      boolean isTransfer = !request.getPreVote() && voteForSelf(request.getCandidateTerm());
       return channels.requestVote(isTransfer ? TransferFlag.set(request) : request);
     } catch (IOException e) {
       if (request.getPreVote()) {
@@ -137,24 +138,13 @@ final class Voting {
   }
 
   /**
-   * Prepares a vote request to another member. Except for pre-votes, this replica's vote for itself
-   * is made durable.
+   * Makes this replica's vote for itself durable, before it asks another member.
    *
    * @return whether the leader asked this replica to start the election
    * @throws IOException if the {@link VoteGuard} does not permit the vote, or the vote cannot be
    *     made durable
    */
-  private boolean prepareRequest(boolean preVote, long term) throws IOException {
-    if (group.isSittingOut()) {
-      throw new IOException(RatisGroup.SITS_OUT);
-    }
-    if (group.installer().isRestoring()) {
-      throw new IOException(SnapshotInstaller.RESTORES);
-    }
-    if (preVote) {
-
-      return false;
-    }
+  private boolean voteForSelf(long term) throws IOException {
     boolean isTransfer = group.handoff().isTarget(term);
     synchronized (this) {
       if (term > votedTerm) {

@@ -22,6 +22,14 @@ class CatchUpTest {
   }
 
   @Test
+  void aFounderIsBehindUntilItHasTheFirstEntry() {
+    catchUp.onAppend(1, -1, applied, now());
+    assertThat(isCaughtUp()).isFalse();
+    applied = 0;
+    assertThat(isCaughtUp()).isTrue();
+  }
+
+  @Test
   void reachingWhereTheLeaderWasLongAgoIsNotEnough() {
     follow(100, 20);
     assertThat(isCaughtUp()).isFalse();

@@ -27,11 +27,13 @@ import org.apache.ratis.util.CodeInjectionForTesting;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * One group on real nodes, with the steps that schedules are made of. Nodes 1 to 3 found it. It
- * remembers what was confirmed, and what each replica has applied in each of its lives.
+ * One group on real nodes, with the steps that schedules are made of. By default the nodes 1 to 3
+ * found it. It remembers what was confirmed, and what each replica has applied in each of its
+ * lives.
  */
 final class CheckedGroup implements AutoCloseable {
   static final List<Integer> FOUNDERS = List.of(1, 2, 3);
+  private static final Set<Integer> NODES = Set.of(1, 2, 3, 4, 5);
   static final String APPEND = "RaftServerImpl.appendEntries";
   static final String INSTALL = "RaftServerImpl.installSnapshot";
   private static final RatisConfig.Limits LIMITS =
@@ -39,18 +41,26 @@ final class CheckedGroup implements AutoCloseable {
   private static final Duration LIMIT = Duration.ofSeconds(40);
 
   final TestCluster cluster;
+  private final List<Integer> founders;
   private final Set<String> confirmed = ConcurrentHashMap.newKeySet();
   private final List<ListState> lives = new ArrayList<>();
   private final Map<Long, Long> checksums = new HashMap<>();
   private int proposals;
 
   CheckedGroup(Path directory) throws IOException {
-    cluster = new TestCluster(directory, 4, List.of(TestCluster.GROUP), LIMITS);
+    this(directory, FOUNDERS);
+  }
+
+  CheckedGroup(Path directory, List<Integer> founders) throws IOException {
+    this.founders = founders;
+    cluster = new TestCluster(directory, NODES.size(), List.of(TestCluster.GROUP), LIMITS);
   }
 
   /** Starts the founders. Node 1 leads, and all have an entry. */
   void found() throws IOException {
-    start(1, 2, 3);
+    for (int node : founders) {
+      start(node);
+    }
     check();
     lead(1);
     check();
@@ -58,7 +68,7 @@ final class CheckedGroup implements AutoCloseable {
 
   void start(int... nodes) throws IOException {
     for (int node : nodes) {
-      lives.add(cluster.start(node, FOUNDERS.contains(node) ? FOUNDERS : List.of()).state());
+      lives.add(cluster.start(node, founders.contains(node) ? founders : List.of()).state());
     }
   }
 
@@ -90,8 +100,15 @@ final class CheckedGroup implements AutoCloseable {
   }
 
   void isolate(int node) {
+    cutOff(Set.of(node));
+  }
+
+  /** Divides the running nodes into these and all others. */
+  void cutOff(Set<Integer> side) {
+    Set<Integer> others = new HashSet<>(NODES);
+    others.removeAll(side);
     cluster.running.forEach(
-        (other, member) -> member.node.refuse(other == node ? Set.of(1, 2, 3, 4) : Set.of(node)));
+        (node, member) -> member.node.refuse(side.contains(node) ? others : side));
   }
 
   void heal() {

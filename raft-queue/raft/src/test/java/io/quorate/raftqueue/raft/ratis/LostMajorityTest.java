@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.ReplicaSummary;
-import io.quorate.raftqueue.raft.ratis.storage.CutMark;
+import io.quorate.raftqueue.raft.ratis.storage.FloorFiles;
 import io.quorate.raftqueue.raft.ratis.storage.VoteFiles;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -61,7 +61,7 @@ class LostMajorityTest {
       }
       leading.propose("not committed".getBytes(StandardCharsets.UTF_8), null);
       expected.add("not committed");
-      Path guard = cluster.directory(last).resolve(CutMark.FILE);
+      Path guard = cluster.directory(last).resolve(FloorFiles.IN_DOUBT);
       cluster.stop(last);
 
       ReplicaSummary before;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.raftqueue.raft.NotProposedException;
 import io.quorate.raftqueue.raft.election.Election;
-import io.quorate.raftqueue.raft.ratis.storage.CutMark;
 import io.quorate.raftqueue.raft.ratis.storage.DiscardedLog;
+import io.quorate.raftqueue.raft.ratis.storage.FloorFiles;
 import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -68,7 +68,7 @@ class SafeElectionsTest {
     group.start(1);
     group.check();
     assertThat(group.files(2).resolve(DiscardedLog.DIRECTORY)).isNotEmptyDirectory();
-    group.until(() -> !Files.exists(group.files(2).resolve(CutMark.FILE)));
+    group.until(() -> !Files.exists(group.files(2).resolve(FloorFiles.IN_DOUBT)));
   }
 
   @Test
@@ -283,9 +283,7 @@ class SafeElectionsTest {
     group.check();
   }
 
-  /**
-   * While a leader calls a replica new, that replica does not guard against the loss of its log.
-   */
+  /** Ratis ends the addition of a listener only when the adapter tells it to. */
   private void awaitEndOfAddition(int node) {
     CompletableFuture<Void> ended = new CompletableFuture<>();
     CodeInjectionForTesting.put(

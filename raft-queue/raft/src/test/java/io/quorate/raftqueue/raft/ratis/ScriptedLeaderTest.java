@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.election.Election;
-import io.quorate.raftqueue.raft.ratis.storage.CutMark;
 import io.quorate.raftqueue.raft.ratis.storage.DiscardedLog;
 import io.quorate.raftqueue.raft.ratis.storage.FileDigests;
+import io.quorate.raftqueue.raft.ratis.storage.FloorFiles;
 import io.quorate.raftqueue.raft.ratis.storage.GroupSnapshot;
 import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.raft.ratis.storage.SnapshotStore;
@@ -203,8 +203,8 @@ class ScriptedLeaderTest {
       install(2, 9, members(2, 6, THREE));
       begun.get(20, TimeUnit.SECONDS);
       install(2, 20, members(2, 6, THREE));
-      assertThat(replica.machine().admitElection(vote(2, 19))).isFalse();
-      assertThat(replica.machine().admitElection(vote(2, 20))).isTrue();
+      assertThat(admits(vote(2, 19))).isFalse();
+      assertThat(admits(vote(2, 20))).isTrue();
     } finally {
       mayRead.complete(null);
     }
@@ -243,22 +243,8 @@ class ScriptedLeaderTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aReplicaDoesNotLeadAloneByTheMembersOfAnOldEntry(boolean isBeingAdded) throws Exception {
-    cluster.stop(1);
-    LogDamage.EMPTY_DISK.apply(files);
-    start();
-    receiver
-        .append(
-            AppendEntriesRequestProto.newBuilder()
-                .setServerRequest(header())
-                .setLeaderTerm(2)
-                .setInitializing(isBeingAdded)
-                .addCommitInfos(
-                    CommitInfoProto.newBuilder()
-                        .setServer(peers(List.of(2)).iterator().next())
-                        .setCommitIndex(100))
-                .addEntries(members(1, 0, List.of(1)))
-                .build())
-        .get(20, TimeUnit.SECONDS);
+    restartEmpty();
+    receive(heartbeat(2, 100).setInitializing(isBeingAdded).addEntries(members(1, 0, List.of(1))));
 
     restart();
     await(() -> replica.election().state() != Election.State.LEADERLESS);
@@ -285,7 +271,7 @@ class ScriptedLeaderTest {
     Thread.sleep(700); // If this is too short, the test misses a defect but does not fail.
 
     assertThat(replica.currentTerm()).isEqualTo(1);
-    assertThat(files.resolve(CutMark.FILE)).hasContent("1 8 1 2 3");
+    assertThat(files.resolve(FloorFiles.IN_DOUBT)).hasContent("1 8 1 2 3");
   }
 
   @Test
@@ -296,8 +282,8 @@ class ScriptedLeaderTest {
 
     start();
 
-    assertThat(replica.machine().admitElection(vote(2, 6))).isFalse();
-    assertThat(replica.machine().admitElection(vote(2, 7))).isTrue();
+    assertThat(admits(vote(2, 6))).isFalse();
+    assertThat(admits(vote(2, 7))).isTrue();
   }
 
   @Test
@@ -407,46 +393,186 @@ class ScriptedLeaderTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aReplicaThatIsBeingAddedRefusesACandidateWithoutTheCommittedEntries(boolean restarts)
-      throws Exception {
-    onHeartbeatToNewMember(2, 200);
+  void aReplicaThatIsBeingFilledRefusesACandidateBelowItsFloor(boolean restarts) throws Exception {
+    restartEmpty();
+    nameFloor(2, 200);
     if (restarts) {
       restart();
     }
 
-    assertThat(replica.machine().admitElection(vote(2, 199))).isFalse();
-    assertThat(replica.machine().admitElection(vote(1, 900))).as("a deposed leader").isFalse();
-    assertThat(replica.machine().admitElection(vote(2, 200))).isTrue();
+    assertThat(admits(vote(2, 199))).isFalse();
+    assertThat(admits(vote(1, 900))).as("a deposed leader").isFalse();
+    assertThat(admits(vote(2, 200))).isTrue();
   }
 
   @Test
-  void aReplicaThatIsBeingAddedGoesByTheLatestLeader() throws Exception {
-    onHeartbeatToNewMember(2, 200);
-    onHeartbeatToNewMember(4, 300);
-    onHeartbeatToNewMember(3, 250);
+  void aBlankReplicaVotesOnlyInAFounding() throws Exception {
+    restartEmpty();
+    RequestVoteRequestProto ofEmpty = vote(0, -1).toBuilder().setPreVote(true).build();
+    assertThat(admits(ofEmpty)).isTrue();
 
-    assertThat(replica.machine().admitElection(vote(4, 299))).isFalse();
-    assertThat(replica.machine().admitElection(vote(4, 300))).isTrue();
+    assertThat(admits(vote(1, 5))).isFalse();
+
+    assertThat(admits(ofEmpty)).as("after a sign that the group is not new").isFalse();
+  }
+
+  /** A deposed leader takes an emptied member for a new one, and knows too few commits. */
+  @Test
+  void aBlankReplicaTakesNoFloorFromWhatALeaderHasCommitted() throws Exception {
+    restartEmpty();
+
+    receive(heartbeat(1, 5).setInitializing(true));
+
+    assertThat(admits(vote(1, 5))).isFalse();
+    assertThat(files.resolve(FloorFiles.FIRM)).doesNotExist();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLeaderOfTheLastReleaseImpliesTheFloor(boolean sendsSnapshot) throws Exception {
+    restartEmpty();
+    receive(heartbeat(2, 200));
+
+    if (sendsSnapshot) {
+      install(2, 9, members(2, 6, THREE));
+    } else {
+      append(2, 0, members(1, 0, THREE));
+    }
+
+    assertThat(admits(vote(2, 199))).isFalse();
+    assertThat(admits(vote(2, 200))).isTrue();
+  }
+
+  /** The replica has followed node 2 in term 3, and then a deposed leader reaches it first. */
+  @Test
+  void aHalfFilledReplicaKeepsItsFloorThroughARestart() throws Exception {
+    restartEmpty();
+    nameFloor(3, 200);
+    append(3, 0, members(1, 0, THREE), entry(1, 1));
+    restart();
+
+    assertThatThrownBy(() -> receive(heartbeat(1, 1))).hasMessageContaining("a later leader");
+    receive(heartbeat(4, 1)); // a new leader that has committed nothing yet
+
+    assertThat(admits(vote(1, 5))).isFalse();
+    assertThat(admits(vote(3, 200))).isTrue();
+  }
+
+  /** The process has died after it stored the floor, and before Ratis stored the term. */
+  @Test
+  void aReplicaHasTheTermOfItsFloor() throws Exception {
+    restartEmpty();
+    cluster.stop(1);
+    Files.writeString(files.resolve(FloorFiles.FIRM), "3 200");
+    start();
+
+    assertThatThrownBy(() -> append(2, 0, members(1, 0, THREE)))
+        .hasMessageContaining("a later leader");
+
+    assertThat(log.getNextIndex()).isZero();
   }
 
   /** Otherwise later damage to the log of an only voter would keep it from standing for ever. */
   @Test
-  void aReplicaThatHasItsCopyForgetsWhatItNeeded() throws Exception {
-    onHeartbeatToNewMember(1, 6);
-    assertThat(files.resolve(NewReplicaGuard.FILE)).hasContent("1 6");
+  void aFloorEndsWhenTheReplicaHasForcedItsEntry() throws Exception {
+    restartEmpty();
+    nameFloor(1, 1);
+    append(1, 0, members(1, 0, THREE));
+    assertThat(files.resolve(FloorFiles.FIRM)).hasContent("1 1");
 
-    append(1, 1, entry(1, 6));
-    await(() -> replica.machine().lastStoredIndex() == 6);
-    onHeartbeatToNewMember(1, 7);
+    append(1, 1, entry(1, 1));
 
-    assertThat(files.resolve(NewReplicaGuard.FILE)).doesNotExist();
+    await(() -> !Files.exists(files.resolve(FloorFiles.FIRM)));
   }
 
-  private void onHeartbeatToNewMember(long term, long committed) throws IOException {
-    AppendEntriesRequestProto.Builder heartbeat = AppendEntriesRequestProto.newBuilder();
-    heartbeat.setInitializing(true).setLeaderTerm(term);
-    heartbeat.addCommitInfosBuilder().setCommitIndex(committed);
-    replica.machine().onAppend(heartbeat.build());
+  @Test
+  void theFloorOfASnapshotLastsUntilTheStateHasReadIt() throws Exception {
+    CompletableFuture<Void> mayRead = new CompletableFuture<>();
+    state.beforeRestore = mayRead::join;
+    try {
+      install(2, 9, members(2, 6, THREE));
+      Thread.sleep(3 * ReplicaFloor.CHECK_MS); // If this is too short, the test misses a defect.
+
+      assertThat(admits(vote(2, 8))).isFalse();
+    } finally {
+      mayRead.complete(null);
+    }
+    await(() -> !Files.exists(files.resolve(FloorFiles.FIRM)));
+  }
+
+  /** Nodes 3 and 4 report empty logs, as voters of long ago would report short ones. */
+  @Test
+  void neitherACutNorReportsLowerTheFirmFloor() throws Exception {
+    restartEmpty();
+    nameFloor(2, 200);
+    append(2, 0, members(1, 0, List.of(1, 3, 4)), entry(1, 1), entry(1, 2));
+    cluster.stop(1);
+    LogDamage.FLIPPED_LAST_ENTRY.apply(files);
+    cluster.start(3, List.of());
+    cluster.start(4, List.of());
+    start();
+    await(() -> !Files.exists(files.resolve(FloorFiles.IN_DOUBT)));
+
+    assertThat(admits(vote(2, 199))).isFalse();
+    assertThat(admits(vote(2, 200))).isTrue();
+  }
+
+  /** The lost nodes had the entries 6 to 200, and another remaining node has those up to 7. */
+  @Test
+  void aRecoveryLowersTheFloorToTheLastRemainingEntry() throws Exception {
+    cluster.stop(1);
+    Files.writeString(files.resolve(FloorFiles.FIRM), "1 100");
+    Files.writeString(files.resolve(FloorFiles.IN_DOUBT), "1 200 1 2 3");
+    try (RatisNode node = RatisNode.create(cluster.config(1), List.of(), Map.of())) {
+      node.setFloor(TestCluster.GROUP, 1, 7);
+    }
+
+    start();
+
+    assertThat(admits(vote(1, 6))).isFalse();
+    assertThat(admits(vote(1, 7))).isTrue();
+  }
+
+  @Test
+  void theFileOfAnEmptiedMemberOfTheLastReleaseBecomesAFloor() throws Exception {
+    cluster.stop(1);
+    Files.writeString(files.resolve(FloorFiles.EARLIER), "200");
+
+    start();
+
+    assertThat(admits(vote(1, 199))).isFalse();
+    assertThat(admits(vote(1, 200))).isTrue();
+    assertThat(files.resolve(FloorFiles.FIRM)).hasContent("1 200");
+    assertThat(files.resolve(FloorFiles.EARLIER)).doesNotExist();
+  }
+
+  private boolean admits(RequestVoteRequestProto vote) {
+    return replica.admission().ofVote(vote) == null;
+  }
+
+  private void restartEmpty() throws IOException {
+    cluster.stop(1);
+    LogDamage.EMPTY_DISK.apply(files);
+    start();
+  }
+
+  private void nameFloor(long term, long index) throws Exception {
+    receive(FloorFields.name(heartbeat(term, -1), index));
+  }
+
+  private AppendEntriesRequestProto.Builder heartbeat(long term, long committed) {
+    return AppendEntriesRequestProto.newBuilder()
+        .setServerRequest(header())
+        .setLeaderTerm(term)
+        .setLeaderCommit(-1)
+        .addCommitInfos(
+            CommitInfoProto.newBuilder()
+                .setServer(peers(List.of(2)).iterator().next())
+                .setCommitIndex(committed));
+  }
+
+  private void receive(AppendEntriesRequestProto.Builder request) throws Exception {
+    receiver.append(request.build()).get(20, TimeUnit.SECONDS);
   }
 
   /** The others may have had many elections without it. */

@@ -16,7 +16,6 @@ public final class FollowerLease {
 
   private volatile long endNanos;
   private volatile boolean granted;
-  private volatile long lastSentNanos;
 
   // The shortest round trips of this window and the one before: one late reply changes nothing.
   private long windowStartNanos;
@@ -35,15 +34,9 @@ public final class FollowerLease {
       shortestBeforeNanos = shortestNanos;
       shortestNanos = Long.MAX_VALUE;
     }
-    lastSentNanos = appendSentNanos;
     granted = true;
     shortestNanos = Math.min(shortestNanos, nowNanos - appendSentNanos);
     roundTripMs = TimeUnit.NANOSECONDS.toMillis(Math.min(shortestNanos, shortestBeforeNanos));
-  }
-
-  /** Returns whether the follower has accepted an append that was sent after a time. */
-  public boolean isRenewedSince(long nanos) {
-    return granted && lastSentNanos - nanos > 0;
   }
 
   /** Returns whether the follower sends no vote to another candidate now. */

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each write ends with zeros. If they are missing, or if intact entries follow them, then a
  * write is torn or the disk has damaged it. A segment that ends before its {@link ForcedMark} has
- * lost a write. The start says so, keeps a copy, and tells the {@code CutLogGuard}.
+ * lost a write. The start says so, keeps a copy, and raises the floor of the replica.
  */
 public final class OpenSegment {
   private static final Logger LOG = LoggerFactory.getLogger(OpenSegment.class);
@@ -101,7 +101,7 @@ public final class OpenSegment {
         return;
       }
     }
-    CutMark.record(logDirectory, forced);
+    FloorFiles.recordCut(logDirectory, forced);
     Files.delete(logDirectory.resolve(ForcedMark.FILE));
     LOG.warn(
         "{}: the last file of the log is missing. The disk had reported the entries up to {} as durable",
@@ -169,11 +169,11 @@ public final class OpenSegment {
       Path copy = DiscardedLog.keep(logDirectory, file);
 
       if (isDamaged) {
-        CutMark.record(
+        FloorFiles.recordCut(
             logDirectory, lastInDoubt(later.isEmpty() ? last : later.get(later.size() - 1)));
       }
       if (lacksForced) {
-        CutMark.record(logDirectory, forced);
+        FloorFiles.recordCut(logDirectory, forced);
         Files.delete(logDirectory.resolve(ForcedMark.FILE));
       }
       LOG.warn("{}. The log is cut there, and {} has the whole file", damage, copy);

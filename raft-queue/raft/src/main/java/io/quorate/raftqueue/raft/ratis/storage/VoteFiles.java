@@ -62,13 +62,17 @@ public final class VoteFiles {
   /** Raises the stored term beyond any that the other replicas have reached. Atomic and durable. */
   public static void skipTerms(Path directory) throws IOException {
     new VoteFiles(directory).restore();
+    long term = storedTerm(directory) + SKIPPED_TERMS;
+    DurableFiles.write(directory.resolve(VOTE), "term=" + term + "\nvotedFor=\n");
+  }
+
+  static long storedTerm(Path directory) throws IOException {
     Path file = directory.resolve(VOTE);
     Properties stored = new Properties();
     if (Files.exists(file)) {
       stored.load(new ByteArrayInputStream(Files.readAllBytes(file)));
     }
-    long term = Long.parseLong(stored.getProperty("term", "0")) + SKIPPED_TERMS;
-    DurableFiles.write(file, "term=" + term + "\nvotedFor=\n");
+    return Long.parseLong(stored.getProperty("term", "0"));
   }
 
   static boolean hasSeveralMembers(Path directory) throws IOException {

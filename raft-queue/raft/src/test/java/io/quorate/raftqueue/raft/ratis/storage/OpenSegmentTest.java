@@ -204,7 +204,7 @@ class OpenSegmentTest {
       OpenSegment.cut(log);
 
       assertThat(read(open(first))).as("seed %d", seed).hasSizeBetween(1, 10);
-      assertThat(group.resolve(CutMark.FILE)).hasContent("2 " + (first + 10));
+      assertThat(group.resolve(FloorFiles.IN_DOUBT)).hasContent("2 " + (first + 10));
       assertThat(DurableFiles.list(group.resolve(DiscardedLog.DIRECTORY)).get(0))
           .hasBinaryContent(after);
       DurableFiles.deleteContents(group);
@@ -269,11 +269,11 @@ class OpenSegmentTest {
     Files.write(open(0), before);
 
     OpenSegment.cut(log);
-    assertThat(group.resolve(CutMark.FILE)).hasContent("2 " + intact);
+    assertThat(group.resolve(FloorFiles.IN_DOUBT)).hasContent("2 " + intact);
 
-    Files.delete(group.resolve(CutMark.FILE));
+    Files.delete(group.resolve(FloorFiles.IN_DOUBT));
     OpenSegment.cut(log);
-    assertThat(group.resolve(CutMark.FILE)).doesNotExist();
+    assertThat(group.resolve(FloorFiles.IN_DOUBT)).doesNotExist();
   }
 
   @Test
@@ -287,6 +287,6 @@ class OpenSegmentTest {
     Files.write(log.resolve(ForcedMark.FILE), mark);
     OpenSegment.cut(log);
 
-    assertThat(group.resolve(CutMark.FILE)).doesNotExist();
+    assertThat(group.resolve(FloorFiles.IN_DOUBT)).doesNotExist();
   }
 }
