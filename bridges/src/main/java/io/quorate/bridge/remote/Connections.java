@@ -22,9 +22,6 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class Connections implements AutoCloseable {
 
-  /** RabbitMQ allows 2,047 channels, and an end needs a second one while it declares. */
-  private static final int MAX_USERS = 1_000;
-
   /** May block. It opens its own channels, and closes them. */
   public interface Task<T> {
     T run(Connection connection) throws IOException;
@@ -78,11 +75,12 @@ public final class Connections implements AutoCloseable {
 
   public synchronized SharedConnection acquire(BridgeUri uri, boolean isPublishing)
       throws IOException {
+    List<SharedConnection> alike =
+        all.stream().filter(one -> one.isFor(uri, isPublishing)).toList();
+    // A connection that is not open yet will get the limit of the others.
+    int most = alike.stream().mapToInt(SharedConnection::maxUsers).min().orElse(0);
     SharedConnection found =
-        all.stream()
-            .filter(one -> one.isFor(uri, isPublishing) && one.users < MAX_USERS)
-            .findFirst()
-            .orElse(null);
+        alike.stream().filter(one -> one.users < most).findFirst().orElse(null);
     if (found == null) {
       requireRoom();
       found = new SharedConnection(dialer, uri, isPublishing);

@@ -21,6 +21,12 @@ public final class SharedConnection {
 
   private static final int CLOSE_MS = 1_000;
 
+  /** The requests of all users share one thread, so more of them would wait too long. */
+  private static final int MAX_USERS = 1_000;
+
+  /** A request can need channels beside that of its user. */
+  private static final int SPARE_CHANNELS = 2;
+
   private final Dialer dialer;
   private final BridgeUri uri;
   private final boolean isPublishing;
@@ -41,6 +47,7 @@ public final class SharedConnection {
   private @Nullable IOException failure;
   private long failedNanos;
   private volatile @Nullable String blockedReason;
+  private volatile int maxUsers = MAX_USERS;
 
   SharedConnection(Dialer dialer, BridgeUri uri, boolean isPublishing) {
     this.dialer = dialer;
@@ -50,6 +57,14 @@ public final class SharedConnection {
 
   boolean isFor(BridgeUri other, boolean isOtherPublishing) {
     return isPublishing == isOtherPublishing && uri.equals(other);
+  }
+
+  /**
+   * Returns how many users the connection has channels for. Before the broker has named its limit
+   * there can be more. Those get no channel, and try another connection.
+   */
+  int maxUsers() {
+    return maxUsers;
   }
 
   public <T> CompletableFuture<T> call(Connections.Task<T> task) {
@@ -87,6 +102,9 @@ public final class SharedConnection {
       failedNanos = System.nanoTime();
       throw e;
     }
+    int channels = connection.getChannelMax(); // 0 stands for no limit
+    maxUsers =
+        channels == 0 ? MAX_USERS : Math.max(1, Math.min(MAX_USERS, channels - SPARE_CHANNELS));
     connection.addBlockedListener(reason -> blockedReason = reason, () -> blockedReason = null);
     return connection;
   }
