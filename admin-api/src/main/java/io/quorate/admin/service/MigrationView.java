@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * The progress of a migration. Figures leave out its own connections and consumers.
  *
  * @param readAt when the figures of RabbitMQ were read; 0 without any
- * @param queues first those with problems, then those with the most messages
+ * @param queues first those with problems, then those with the most messages and consumers
  * @param clients some of those that RabbitMQ still has
  * @param account first the queues that do not balance
  */
@@ -41,6 +41,7 @@ public record MigrationView(
   private static final Comparator<MigratedQueue> ORDER =
       Comparator.comparing((MigratedQueue queue) -> queue.problem() == null)
           .thenComparingLong(queue -> -queue.rabbitmq().messages() - queue.quorate().messages())
+          .thenComparingInt(queue -> -queue.rabbitmq().consumers() - queue.quorate().consumers())
           .thenComparing(MigratedQueue::vhost)
           .thenComparing(MigratedQueue::name);
 

@@ -19,6 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -29,8 +30,12 @@ import org.jspecify.annotations.Nullable;
 final class Crossings implements AutoCloseable {
 
   /** What follows from a round. */
-  record Result(List<BridgeSpec> specs, List<Migrations.Crossing> report, List<String> problems) {
-    static final Result NONE = new Result(List.of(), List.of(), List.of());
+  record Result(
+      List<BridgeSpec> specs,
+      List<Migrations.Crossing> report,
+      List<String> problems,
+      UseWatch.Interest interest) {
+    static final Result NONE = new Result(List.of(), List.of(), List.of(), UseWatch.Interest.NONE);
   }
 
   /** Questions to RabbitMQ in one round. */
@@ -53,6 +58,10 @@ final class Crossings implements AutoCloseable {
   private final Map<String, String> unreachable = new HashMap<>();
   private final Map<QueueName, LedQueue> queues = new HashMap<>();
   private long attempt;
+
+  /** The queues of the migration, also those that other nodes lead. */
+  private int total;
+
   private final Map<QueueName, String> rebindingProblems = new HashMap<>();
 
   Crossings(Context context, Migration migration) {
@@ -110,7 +119,9 @@ final class Crossings implements AutoCloseable {
     long now = nowMs();
     Map<String, List<LedQueue>> due =
         observed.stream()
-            .sorted(Comparator.comparingLong(one -> one.lane.dueMs(now)))
+            .sorted(
+                Comparator.comparing((LedQueue one) -> !one.lane.hasWaitingBacklog())
+                    .thenComparingLong(one -> one.lane.dueMs(now)))
             .limit(MAX_PROBES)
             .collect(
                 Collectors.groupingBy(
@@ -147,7 +158,9 @@ final class Crossings implements AutoCloseable {
   private void follow(LedQueue.Round round) {
     Map<QueueName, QueueDefinition> led = new HashMap<>();
     long now = nowMs();
-    for (QueueDefinition queue : quorate.queues(round.migration().vhosts())) {
+    List<QueueDefinition> all = quorate.queues(round.migration().vhosts());
+    total = all.size();
+    for (QueueDefinition queue : all) {
       if (context.leads().test(queue.ref().shard()) && !queue.isStream()) {
         led.put(QueueName.of(queue), queue);
         queues.computeIfAbsent(
@@ -253,6 +266,12 @@ final class Crossings implements AutoCloseable {
     account.setLossesAtFailure(
         queues.values().stream().map(LedQueue::lossAtFailure).filter(Objects::nonNull).toList());
     account.saveIfDue(underWay, round.migration().phase());
-    return new Result(specs, report, problems.stream().limit(MAX_PROBLEMS).toList());
+    Set<QueueName> needed =
+        queues.values().stream().flatMap(LedQueue::neededFigures).collect(Collectors.toSet());
+    return new Result(
+        specs,
+        report,
+        problems.stream().limit(MAX_PROBLEMS).toList(),
+        new UseWatch.Interest(needed, total));
   }
 }

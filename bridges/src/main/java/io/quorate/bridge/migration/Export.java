@@ -6,12 +6,14 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.admin.Bridges;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +45,9 @@ record Export(JsonNode file, Map<String, Topology> all) {
           "queue-master-locator");
 
   static final String OPERATOR_POLICY = "operator_policy";
+  static final String ALTERNATE = "alternate-exchange";
+
+  private static final String DEFAULT_TYPE = "default_queue_type";
 
   Topology.@Nullable Queue queue(QueueName name) {
     return all.getOrDefault(name.vhost(), new Topology()).queues().get(name.name());
@@ -58,6 +63,60 @@ record Export(JsonNode file, Map<String, Topology> all) {
     return section("parameters").stream()
         .filter(item -> item.path("component").asText().equals(component))
         .toList();
+  }
+
+  /** Returns the policies and the operator policies of the file. Call it after {@link #adapt}. */
+  List<PolicyDefinition> policies() {
+    return Stream.concat(
+            section("policies").stream().map(item -> policy(item, item, false)),
+            parameters(OPERATOR_POLICY).stream()
+                .map(item -> policy(item, item.path("value"), true)))
+        .toList();
+  }
+
+  private static PolicyDefinition policy(JsonNode item, JsonNode value, boolean operator) {
+    return new PolicyDefinition(
+        item.path("vhost").asText(),
+        item.path("name").asText(),
+        operator,
+        value.path("pattern").asText(),
+        target(value),
+        value.path("priority").asInt(),
+        RabbitSide.table(value.path("definition")));
+  }
+
+  static boolean isOfExchanges(String key) {
+    return key.equals(ALTERNATE) || PolicyDefinition.OF_FEDERATION.contains(key);
+  }
+
+  /**
+   * Adds the types that an export can lack: the default of each virtual host, and the type of each
+   * queue that differs from that default.
+   *
+   * @param listed the virtual hosts as the management API lists them
+   * @param ofNode the default for virtual hosts without one of their own
+   */
+  void addTypes(JsonNode listed, String ofNode) {
+    Map<String, String> defaults = new HashMap<>();
+    for (JsonNode vhost : listed) {
+      String own = vhost.path(DEFAULT_TYPE).asText("undefined");
+      defaults.put(vhost.path("name").asText(), own.equals("undefined") ? ofNode : own);
+    }
+    for (JsonNode vhost : file.path("vhosts")) {
+      String type = defaults.getOrDefault(vhost.path("name").asText(), "classic");
+      if (!type.equals("classic")) {
+        ((ObjectNode) vhost).put(DEFAULT_TYPE, type);
+      }
+    }
+    for (JsonNode item : file.path("queues")) {
+      Topology.Queue queue = queue(QueueName.of(item));
+      if (queue != null && item.path("arguments") instanceof ObjectNode arguments) {
+        String type = String.valueOf(queue.arguments().getOrDefault("x-queue-type", "classic"));
+        if (!type.equals(defaults.getOrDefault(item.path("vhost").asText(), "classic"))) {
+          arguments.put("x-queue-type", type);
+        }
+      }
+    }
   }
 
   /**
@@ -107,8 +166,7 @@ record Export(JsonNode file, Map<String, Topology> all) {
   private void narrowPolicies() {
     Set<JsonNode> withExchangeKeys =
         section("policies").stream()
-            .filter(
-                policy -> federates(policy) || policy.path("definition").has("alternate-exchange"))
+            .filter(policy -> federates(policy) || policy.path("definition").has(ALTERNATE))
             .map(policy -> policy.path("vhost"))
             .collect(Collectors.toSet());
     for (JsonNode policy : section("policies")) {

@@ -47,7 +47,7 @@ final class Headroom {
     messages = capacity.messages() - ready;
     if (isEmpty || capacity.bytes() == QueueSettings.UNLIMITED) {
       bytes = capacity.bytes();
-    } else if (listed.ready() == 0) {
+    } else if (listed.ready() == 0 || listed.readyBytes() < 0) {
       bytes = 0;
     } else {
       double growth = Math.max(1, (double) ready / listed.ready());

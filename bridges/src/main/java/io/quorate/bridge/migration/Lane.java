@@ -255,6 +255,24 @@ final class Lane {
     return phase == Phase.RUNNING && nowMs - usedMs > settings.expires();
   }
 
+  /** Whether the end of the migration waits for messages for which no bridge runs yet. */
+  boolean hasWaitingBacklog() {
+    return direction == Direction.REST
+        && ((phase == Phase.FINISHING && traffic.listed.ready() > 0)
+            || (phase == Phase.ABORTING && here.ready() > 0));
+  }
+
+  /** Whether no decision depends on what RabbitMQ's management API says of the queue. */
+  boolean isDormant(long nowMs) {
+    return phase == Phase.RUNNING
+        && direction == Direction.REST
+        && kind.isLasting()
+        && settings.expires() == QueueSettings.UNLIMITED
+        && here.ready() == 0
+        && !takesHere(nowMs)
+        && !polls.wereHere();
+  }
+
   /** When {@link #decide} is due; most queues need no question to RabbitMQ most of the time. */
   long dueMs(long nowMs) {
     long soon = Math.max(askedMs + ASK_MS, changedMs + SETTLE_MS);

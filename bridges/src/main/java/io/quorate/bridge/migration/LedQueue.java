@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -137,6 +138,19 @@ final class LedQueue {
 
   private RabbitSide.@Nullable Use listed(Round round, String name) {
     return round.listed() == null ? null : round.listed().get(new QueueName(queue.vhost(), name));
+  }
+
+  /** Returns the queues of RabbitMQ that {@link #follow} needs to find among the listed ones. */
+  Stream<QueueName> neededFigures() {
+    if (lane.isDormant(Crossings.nowMs())) {
+      return Stream.empty();
+    }
+    Stream<String> names =
+        queue.autoDelete()
+            ? Stream.of(
+                remote(), Topology.ownName(queue.name()), Topology.reserveName(queue.name()))
+            : Stream.of(remote());
+    return names.map(name -> new QueueName(queue.vhost(), name));
   }
 
   private Kind kind(Round round) {
@@ -322,8 +336,10 @@ final class LedQueue {
     } else if (terms.isVersion4() && lane.kind().isLasting() && Protocol.canChange(settings)) {
       protocol = lane.traffic.protocol;
     }
+    // RabbitMQ refuses a get for a quorum queue with a single active consumer.
     boolean renewsLease =
         round.migration().phase() == Phase.ABORTING
+            && !settings.singleActiveConsumer()
             && queue.type().equals("quorum")
             && settings.expires() != QueueSettings.UNLIMITED
             && settings.deliveryLimit() > 1;

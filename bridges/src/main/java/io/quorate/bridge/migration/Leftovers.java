@@ -47,6 +47,8 @@ final class Leftovers {
   /** What only this cluster has, and no ledger knows. */
   private final List<String> unknown = new ArrayList<>();
 
+  private final List<PolicyDefinition> ownPolicies = new ArrayList<>();
+
   private Leftovers(QuorateSide quorate, Export export, boolean isRunning) throws IOException {
     this.quorate = quorate;
     this.catalog = quorate.broker().catalog();
@@ -95,6 +97,11 @@ final class Leftovers {
         "perhaps left by a migration of release 0.2.0, and deleted in"
             + " RabbitMQ since. It would be in force again. Delete it in Quorate, unless you need it");
     return found;
+  }
+
+  /** Returns the policies that were made only in this cluster. They stay. */
+  List<PolicyDefinition> ownPolicies() {
+    return ownPolicies;
   }
 
   /** After the import, so that no policy gives way to one that RabbitMQ has replaced too. */
@@ -204,6 +211,9 @@ final class Leftovers {
             imported.has(key),
             Obstacles.name("policy", vhost, policy.name()),
             new CatalogChange.DeletePolicy(vhost, policy.name(), policy.operator()));
+        if (!imported.has(key)) {
+          ownPolicies.add(policy);
+        }
       }
     }
   }

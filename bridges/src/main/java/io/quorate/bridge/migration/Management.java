@@ -29,6 +29,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +54,9 @@ final class Management implements AutoCloseable {
   private final Map<BridgeUri, HttpClient> clients = new HashMap<>();
   private int current;
 
+  /** How long a reply may take to begin. A broker with many queues needs long for a list. */
+  private long idleMs = IDLE_MS;
+
   Management(Network network, Rabbit rabbit) {
     this.network = network;
     this.rabbit = rabbit;
@@ -65,6 +69,11 @@ final class Management implements AutoCloseable {
       encoded.add(URLEncoder.encode(name, UTF_8).replace("+", "%20"));
     }
     return form.formatted(encoded.toArray());
+  }
+
+  /** Waits as long as possible for each reply, instead of trying another node early. */
+  void bePatient() {
+    idleMs = TimeUnit.SECONDS.toMillis(REPLY_SECONDS);
   }
 
   JsonNode get(String path) throws IOException {
@@ -87,12 +96,16 @@ final class Management implements AutoCloseable {
     boolean failsAtChange = false;
     while (failures.size() < rabbit.apis().size()) {
       BridgeUri api = rabbit.apis().get(current);
+      long beganNanos = System.nanoTime();
       try {
         Reply reply = Blocking.await(request(api, method, path, content), REPLY_SECONDS);
         failsAtChange |= reply.status() == 500 && !method.equals(HttpMethod.GET);
         return read(reply, isCheck);
       } catch (IOException e) {
         failures.add(api + ": " + e.getMessage());
+        if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos) >= idleMs) {
+          idleMs = Math.min(2 * idleMs, TimeUnit.SECONDS.toMillis(REPLY_SECONDS));
+        }
         current = (current + 1) % rabbit.apis().size();
       }
     }
@@ -112,7 +125,7 @@ final class Management implements AutoCloseable {
             .setPort(api.portOrDefault())
             .setMethod(method)
             .setURI(api.path().replaceFirst("(/api)?/*$", "") + "/api" + path)
-            .setIdleTimeout(IDLE_MS)
+            .setIdleTimeout(idleMs)
             .putHeader("Authorization", "Basic " + Base64.getEncoder().encodeToString(login))
             .putHeader("Content-Type", "application/json");
     HttpClient client = client(api);

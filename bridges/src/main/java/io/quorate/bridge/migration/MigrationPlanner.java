@@ -48,7 +48,9 @@ public final class MigrationPlanner implements Planner {
   private final Rounds mirroring = new Rounds(600);
   private final Rounds watching = new Rounds(1_000);
 
-  /** RabbitMQ's queues; null if they are not known. */
+  /**
+   * Those of RabbitMQ's queues that the last round has needed, or more; null if they are not known.
+   */
   private volatile @Nullable Map<QueueName, RabbitSide.Use> listed;
 
   /** The revision of the ended migration after which no queue had extra room any more. */
@@ -56,6 +58,7 @@ public final class MigrationPlanner implements Planner {
 
   private volatile @Nullable Crossings crossings;
   private volatile @Nullable Migrator migrator;
+  private volatile @Nullable UseWatch watch;
   private volatile Crossings.Result directed = Crossings.Result.NONE;
   private volatile Migrator.Result mirrored = Migrator.Result.NONE;
 
@@ -126,24 +129,28 @@ public final class MigrationPlanner implements Planner {
     if (led != null || migrator != null) {
       mirroring.start(() -> mirror(context, led));
     }
-    if (running != null) {
+    if (running != null || watch != null) {
       watching.start(() -> watch(context, running));
-    } else {
-      listed = null;
-      if (stored != null
-          && stored.revision() != narrowedRevision
-          && context.leads().test(CATALOG)) {
-        watching.start(() -> narrow(context, stored));
-      }
+    } else if (stored != null
+        && stored.revision() != narrowedRevision
+        && context.leads().test(CATALOG)) {
+      watching.start(() -> narrow(context, stored));
     }
   }
 
-  private void watch(Context context, Migration migration) {
-    try (RabbitSide rabbit = new RabbitSide(context, migration.rabbit())) {
-      listed = rabbit.uses();
-    } catch (IOException | RefusedException reportedByTheMigrator) {
-      listed = null;
+  private void watch(Context context, @Nullable Migration migration) {
+    if (watch != null && (migration == null || !watch.isFor(migration))) {
+      watch.close();
+      watch = null;
     }
+    if (migration == null) {
+      listed = null;
+      return;
+    }
+    if (watch == null) {
+      watch = new UseWatch(context, migration);
+    }
+    listed = watch.update(directed.interest());
   }
 
   private void narrow(Context context, Migration ended) {

@@ -33,7 +33,12 @@ final class Migrator implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Migrator.class);
 
-  private static final long FIGURES_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long FIGURES_MS = 5_000;
+
+  /** RabbitMQ needs about a fiftieth of this time for the figures of a queue. */
+  private static final long FIGURES_MS_PER_QUEUE = 12;
+
+  private static final int MAX_CLIENTS = 20;
 
   /** RabbitMQ renews its figures of unacknowledged messages and connections every five seconds. */
   private static final long EMPTY_NANOS = TimeUnit.SECONDS.toNanos(6);
@@ -57,7 +62,14 @@ final class Migrator implements AutoCloseable {
 
   private @Nullable Reading reading;
   private Set<QueueName> downQueues = Set.of();
-  private long readNanos;
+  private long clientsReadMs;
+
+  private final MirrorPace pace = new MirrorPace();
+
+  /** RabbitMQ's definitions as they were last listed; null if the next round must list them. */
+  private @Nullable Map<String, Topology> listed;
+
+  private List<String> mirrorProblems = List.of();
 
   /** The revision of the migration in which the broker was found empty, and since when. */
   private long emptyRevision = -1;
@@ -81,7 +93,7 @@ final class Migrator implements AutoCloseable {
 
   /** Makes this cluster ready for the clients that move as soon as the start has returned. */
   void prepare() throws IOException {
-    Map<String, Topology> there = mirror(first, new ArrayList<>());
+    Map<String, Topology> there = mirror(first);
     for (QueueDefinition queue : quorate.queues(first.vhosts())) {
       new Limits(quorate).widen(queue, Limits.own(context.broker().catalog(), queue));
     }
@@ -111,14 +123,29 @@ final class Migrator implements AutoCloseable {
     } catch (IOException | RefusedException e) {
       problems.add(0, String.valueOf(e.getMessage()));
       mirrors.values().forEach(Mirror::forgetBindings);
+      listed = null;
       emptyRevision = -1;
     }
     return new Result(reading, problems.stream().limit(MAX_PROBLEMS).toList());
   }
 
   /** Returns RabbitMQ's definitions. */
-  private Map<String, Topology> mirror(Migration migration, List<String> problems)
-      throws IOException {
+  private Map<String, Topology> mirrorIfDue(Migration migration) throws IOException {
+    Map<String, Topology> last = listed;
+    boolean isDue =
+        migration.phase() != Phase.RUNNING
+            || pace.listsAlways()
+            || pace.isDue(
+                List.of(
+                    rabbit.totals(),
+                    quorate.read(migration.vhosts()).hashCode(),
+                    migration.revision()),
+                Crossings.nowMs());
+    return last == null || isDue ? mirror(migration) : last;
+  }
+
+  private Map<String, Topology> mirror(Migration migration) throws IOException {
+    List<String> problems = new ArrayList<>();
     Map<String, Topology> there = rabbit.read();
     Map<String, Topology> here = quorate.read(migration.vhosts());
     Phase phase = migration.phase();
@@ -143,25 +170,50 @@ final class Migrator implements AutoCloseable {
     }
     ledger().sweep();
     ledger().save();
+    listed = there;
+    mirrorProblems = problems;
+    pace.onListed(
+        there.values().stream().mapToLong(Topology::size).sum(),
+        List.of(there, here).hashCode(),
+        mirrors.values().stream().anyMatch(Mirror::hasOrphans),
+        Crossings.nowMs());
     return there;
   }
 
-  private void run(Migration migration, List<String> problems) throws IOException {
-    Map<String, Topology> there = mirror(migration, problems);
-    Phase phase = migration.phase();
-    Reading figures = reading;
-    if (figures == null
-        || phase != Phase.RUNNING
-        || System.nanoTime() - readNanos > FIGURES_NANOS) {
-      figures = rabbit.figures(List.copyOf(there.keySet()));
-      reading = figures;
-      downQueues = rabbit.downQueues(there);
-      readNanos = System.nanoTime();
+  /** While the migration runs, the figures of many queues are read more seldom than the clients. */
+  private Reading readIfDue(Map<String, Topology> there, Phase phase) throws IOException {
+    Reading last = reading;
+    if (last != null && phase == Phase.RUNNING && Crossings.nowMs() - clientsReadMs < FIGURES_MS) {
+      return last;
     }
+    long atMs = System.currentTimeMillis();
+    List<RemoteQueue> queues;
+    if (last != null
+        && phase == Phase.RUNNING
+        && Math.abs(atMs - last.atMs()) < last.queues().size() * FIGURES_MS_PER_QUEUE) {
+      atMs = last.atMs();
+      queues = last.queues();
+    } else {
+      queues = rabbit.figures(there.keySet());
+      downQueues = rabbit.downQueues(there);
+    }
+    List<String> clients = rabbit.clients();
+    clientsReadMs = Crossings.nowMs();
+    Reading next =
+        new Reading(atMs, clients.size(), clients.stream().limit(MAX_CLIENTS).toList(), queues);
+    reading = next;
+    return next;
+  }
+
+  private void run(Migration migration, List<String> problems) throws IOException {
+    Map<String, Topology> there = mirrorIfDue(migration);
+    problems.addAll(mirrorProblems);
+    Phase phase = migration.phase();
+    Reading figures = readIfDue(there, phase);
     for (QueueName queue : downQueues) {
       problems.add(queue + " is down in RabbitMQ, so its messages cannot cross");
     }
-    account.saveIfDue(left(figures, there), phase);
+    account.saveIfDue(left(figures.queues(), there), phase);
     if (phase != Phase.RUNNING) {
       String obstacle =
           phase == Phase.FINISHING
@@ -174,7 +226,7 @@ final class Migrator implements AutoCloseable {
         if (phase == Phase.FINISHING && !completeFinish(migration, there, problems)) {
           return;
         }
-        Blocking.await(account.save(left(figures, there)), STATS_SECONDS);
+        Blocking.await(account.save(left(figures.queues(), there)), STATS_SECONDS);
 
         tidyRabbit(there);
         end(migration);
@@ -201,9 +253,10 @@ final class Migrator implements AutoCloseable {
     return losses.isEmpty();
   }
 
-  private static List<Migrations.Tally> left(Reading figures, Map<String, Topology> there) {
+  private static List<Migrations.Tally> left(
+      List<RemoteQueue> figures, Map<String, Topology> there) {
     List<Migrations.Tally> all = new ArrayList<>();
-    for (RemoteQueue one : figures.queues()) {
+    for (RemoteQueue one : figures) {
       Topology.Queue queue =
           there.getOrDefault(one.vhost(), new Topology()).queues().get(one.name());
       if (one.messages() > 0 && queue != null && !queue.isTemporary()) {
@@ -260,15 +313,12 @@ final class Migrator implements AutoCloseable {
               .filter(Migrator::counts)
               .map(Topology.Queue::name)
               .toList();
-      while (!names.isEmpty()) {
-        Map<String, Optional<Side.Counts>> replies = rabbit.probes().ask(vhost.getKey(), names);
-        for (Map.Entry<String, Optional<Side.Counts>> reply : replies.entrySet()) {
-          // A queue that is down may have messages.
-          if (reply.getValue().map(counts -> counts.ready() > 0).orElse(true)) {
-            return messagesOf(vhost.getKey(), reply.getKey());
-          }
+      for (Map.Entry<String, Optional<Side.Counts>> reply :
+          rabbit.probes().askAll(vhost.getKey(), names).entrySet()) {
+        // A queue that is down may have messages.
+        if (reply.getValue().map(counts -> counts.ready() > 0).orElse(true)) {
+          return messagesOf(vhost.getKey(), reply.getKey());
         }
-        names = names.subList(replies.size(), names.size());
       }
     }
     return null;

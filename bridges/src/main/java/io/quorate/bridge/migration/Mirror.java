@@ -88,6 +88,11 @@ final class Mirror {
     missed.clear();
   }
 
+  /** Returns whether a copy waits for the end of its rounds. */
+  boolean hasOrphans() {
+    return !orphans.isEmpty();
+  }
+
   List<String> problems() {
     List<String> all = new ArrayList<>(refusals.values());
     all.addAll(problemsOfRound);

@@ -35,8 +35,15 @@ final class Obstacles {
   private final List<String> warnings = new ArrayList<>();
   private final List<String> harms = new ArrayList<>();
 
-  Obstacles(Migration migration, Export export, RabbitClients clients, JsonNode overview) {
+  /**
+   * @param isNew whether no migration runs yet
+   */
+  Obstacles(
+      Migration migration, boolean isNew, Export export, RabbitClients clients, JsonNode overview) {
     this.export = export;
+    if (!RabbitSide.hasStatistics(overview)) {
+      addBlindSpots(migration.rabbit().user(), clients, isNew);
+    }
     addRoutes();
     addRoutesByName(clients);
     addBacklogs(clients);
@@ -56,6 +63,19 @@ final class Obstacles {
 
   List<String> harms() {
     return List.copyOf(harms);
+  }
+
+  private void addBlindSpots(String user, RabbitClients clients, boolean isNew) {
+    warnings.add(
+        "RabbitMQ collects no statistics, so the plan cannot see clients of AMQP 1.0 or MQTT, and the"
+            + " status shows none of its consumers. Workers that poll it with basic.get get no"
+            + " messages from Quorate: move them before their publishers");
+    // During a migration, these are its own connections.
+    refuseOrWarn(
+        isNew ? clients(clients.ofUser(user)) : List.of(),
+        ("without statistics, the finish takes each connection of user '%s' for one of the migration,"
+                + " and does not wait for it. Start with an administrator that no application uses")
+            .formatted(user));
   }
 
   /** Only the default exchange reaches a queue without bindings, so no twin or reserve helps it. */
@@ -319,11 +339,6 @@ final class Obstacles {
                   ? "Name their queues with --amqp10-queues"
                   : "Let their queues run empty, and move these clients together"));
     }
-    if (!terms.isVersion4()) {
-      warn(
-          queues(queue -> "quorum".equals(queue.arguments().get("x-queue-type"))),
-          "as in RabbitMQ 4, a quorum queue has a delivery limit of 20 unless you set another one");
-    }
     if (!migration.rabbit().mayImpersonate()) {
       warnings.add(
           "messages that go to RabbitMQ lose their user-id, since user '%s' lacks the tag impersonator"
@@ -370,7 +385,7 @@ final class Obstacles {
     add(harms, names, MAX_NAMES, text);
   }
 
-  private void warn(List<String> names, String text) {
+  void warn(List<String> names, String text) {
     add(warnings, names, MAX_WARNED_NAMES, text);
   }
 

@@ -47,6 +47,15 @@ final class Probes implements AutoCloseable {
     return call(vhost, connection -> ask(connection, queues));
   }
 
+  /** As {@link #ask(String, List)}, for all queues of the list. */
+  Map<String, Optional<Counts>> askAll(String vhost, List<String> queues) throws IOException {
+    Map<String, Optional<Counts>> all = new HashMap<>();
+    while (all.size() < queues.size()) {
+      all.putAll(ask(vhost, queues.subList(all.size(), queues.size())));
+    }
+    return all;
+  }
+
   /** For a binding that the management API cannot express. */
   void bind(BindingDefinition binding) throws IOException {
     Optional<String> refusal = call(binding.vhost(), connection -> bind(connection, binding));

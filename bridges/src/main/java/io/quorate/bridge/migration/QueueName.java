@@ -1,5 +1,6 @@
 package io.quorate.bridge.migration;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.quorate.raftqueue.api.QueueDefinition;
 
 /** A queue of either broker. */
@@ -7,6 +8,11 @@ record QueueName(String vhost, String name) {
 
   static QueueName of(QueueDefinition queue) {
     return new QueueName(queue.vhost(), queue.name());
+  }
+
+  /** For an item of RabbitMQ's management API. */
+  static QueueName of(JsonNode item) {
+    return new QueueName(item.path("vhost").asText(), item.path("name").asText());
   }
 
   @Override

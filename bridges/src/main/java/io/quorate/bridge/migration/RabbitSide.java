@@ -3,18 +3,20 @@ package io.quorate.bridge.migration;
 import static io.quorate.bridge.migration.Management.path;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.PlainTables;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.admin.Migrations.Reading;
 import io.quorate.raftqueue.api.admin.Migrations.RemoteQueue;
 import io.vertx.core.http.HttpMethod;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -39,13 +41,19 @@ final class RabbitSide implements Side, AutoCloseable {
   /** How the management API names a binding without a routing key and arguments. */
   static final String WITHOUT_KEY = "~";
 
-  private static final int MAX_CLIENTS = 20;
+  private static final String USE =
+      "enable_queue_totals=true&columns=vhost,name,consumers,messages_ready,message_bytes_ready,"
+          + "message_stats.get,message_stats.get_no_ack,message_stats.get_empty";
+
+  private static final Map<String, Integer> USUAL_PORTS =
+      Map.of("amqp", 5672, "amqp/ssl", 5671, "mqtt", 1883, "mqtt/ssl", 8883);
   private static final Set<String> DOWN = Set.of("down", "stopped", "crashed", "minority");
 
   private static final String WITHOUT_LEADERS = "quorum-queues-without-elected-leaders/all-vhosts";
 
   private final Management api;
   private final Probes probes;
+  private final String user;
 
   /** Of the last reading. Arguments that differ only in the width of a number have several. */
   private final Map<BindingDefinition, List<String>> bindingPaths = new HashMap<>();
@@ -56,6 +64,7 @@ final class RabbitSide implements Side, AutoCloseable {
   RabbitSide(Context context, Rabbit rabbit) {
     this.api = new Management(context.network(), rabbit);
     this.probes = new Probes(context, rabbit);
+    this.user = rabbit.user();
   }
 
   Management api() {
@@ -174,7 +183,10 @@ final class RabbitSide implements Side, AutoCloseable {
   }
 
   private static Map<String, Object> arguments(JsonNode item) {
-    JsonNode table = item.path("arguments");
+    return table(item.path("arguments"));
+  }
+
+  static Map<String, Object> table(JsonNode table) {
     return PlainTables.of(
         table.isObject() ? Management.JSON.convertValue(table, Map.class) : Map.of());
   }
@@ -184,7 +196,12 @@ final class RabbitSide implements Side, AutoCloseable {
     return queue(api.get(path("/queues/%s/%s?disable_stats=true", vhost, name)));
   }
 
-  /** The consumers of a queue, how often it was polled, and its backlog. */
+  /**
+   * The consumers of a queue, how often it was polled, and its backlog. Without statistics,
+   * RabbitMQ shows only the number of ready messages.
+   *
+   * @param readyBytes negative if RabbitMQ does not show them
+   */
   record Use(int consumers, long gets, long ready, long readyBytes) {
     static final Use NONE = new Use(0, 0, 0, 0);
   }
@@ -192,23 +209,65 @@ final class RabbitSide implements Side, AutoCloseable {
   /** Of all queues. The figures are seconds old, but reading them renews no lease. */
   Map<QueueName, Use> uses() throws IOException {
     Map<QueueName, Use> all = new HashMap<>();
-    for (JsonNode item :
-        api.get(
-            "/queues?columns=vhost,name,consumers,messages_ready,message_bytes_ready,"
-                + "message_stats.get,message_stats.get_no_ack,message_stats.get_empty")) {
-      long gets =
-          QuorateSide.GETS.stream()
-              .mapToLong(event -> item.path("message_stats").path(event.label()).asLong())
-              .sum();
-      all.put(
-          new QueueName(item.path("vhost").asText(), item.path("name").asText()),
-          new Use(
-              item.path("consumers").asInt(),
-              gets,
-              item.path("messages_ready").asLong(),
-              item.path("message_bytes_ready").asLong()));
-    }
+    api.get("/queues?" + USE).forEach(item -> all.put(QueueName.of(item), use(item)));
     return all;
+  }
+
+  /** As {@link #uses()}, for those of some queues that exist. */
+  Map<QueueName, Use> uses(Set<QueueName> queues) throws IOException {
+    Map<QueueName, Use> some = new HashMap<>();
+    for (QueueName queue : queues) {
+      try {
+        some.put(queue, use(api.get(path("/queues/%s/%s?", queue.vhost(), queue.name()) + USE)));
+      } catch (RefusedException e) {
+        if (e.reason() != RefusedException.Reason.NOT_FOUND) {
+          throw e;
+        }
+      }
+    }
+    return some;
+  }
+
+  private static Use use(JsonNode item) {
+    return new Use(
+        item.path("consumers").asInt(),
+        QuorateSide.GETS.stream()
+            .mapToLong(event -> item.path("message_stats").path(event.label()).asLong())
+            .sum(),
+        item.path("messages_ready").asLong(),
+        item.path("message_bytes_ready").asLong(-1));
+  }
+
+  /** Returns the numbers of queues and of exchanges, which cost RabbitMQ next to nothing. */
+  List<Long> totals() throws IOException {
+    JsonNode totals = api.get("/overview?disable_stats=true").path("object_totals");
+    return List.of(totals.path("queues").asLong(), totals.path("exchanges").asLong());
+  }
+
+  /**
+   * Returns RabbitMQ's overview. Without statistics it lacks the listeners, so they come from two
+   * health checks that name the protocols and the ports. A protocol gets only its usual port then.
+   */
+  JsonNode overview() throws IOException {
+    JsonNode overview = api.get("/overview");
+    if (!overview.has("listeners") && overview instanceof ObjectNode completed) {
+      ArrayNode listeners = completed.putArray("listeners");
+      Set<Integer> ports = new HashSet<>();
+      api.check("port-listener/0").path("ports").forEach(port -> ports.add(port.asInt()));
+      ports.forEach(port -> listeners.addObject().put("port", port));
+      for (JsonNode protocol : api.check("protocol-listener/none").path("protocols")) {
+        int usual = USUAL_PORTS.getOrDefault(protocol.asText(), 0);
+        ObjectNode listener = listeners.addObject().put("protocol", protocol.asText());
+        if (ports.contains(usual)) {
+          listener.put("port", usual);
+        }
+      }
+    }
+    return overview;
+  }
+
+  static boolean hasStatistics(JsonNode overview) {
+    return !overview.path("disable_stats").asBoolean();
   }
 
   @Override
@@ -223,8 +282,8 @@ final class RabbitSide implements Side, AutoCloseable {
     }
   }
 
-  /** The figures of these virtual hosts. */
-  Reading figures(List<String> vhosts) throws IOException {
+  /** The figures of the queues of these virtual hosts. */
+  List<RemoteQueue> figures(Collection<String> vhosts) throws IOException {
     Map<QueueName, Integer> consumers = consumers();
     List<RemoteQueue> queues = new ArrayList<>();
     for (JsonNode item : api.get("/queues?enable_queue_totals=true&columns=vhost,name,messages")) {
@@ -235,12 +294,7 @@ final class RabbitSide implements Side, AutoCloseable {
         queues.add(new RemoteQueue(vhost, name, item.path("messages").asLong(), count));
       }
     }
-    List<String> clients = clients();
-    return new Reading(
-        System.currentTimeMillis(),
-        clients.size(),
-        clients.stream().limit(MAX_CLIENTS).toList(),
-        queues);
+    return queues;
   }
 
   /**
@@ -286,26 +340,45 @@ final class RabbitSide implements Side, AutoCloseable {
     return counts;
   }
 
-  /** The connections of applications, shovels and federation links. */
+  /**
+   * A connection of an application, a shovel or a federation link.
+   *
+   * @param protocol empty if RabbitMQ has no statistics of the connection
+   */
+  record Client(String label, String user, String protocol) {}
+
+  /**
+   * Returns the connections that are not the migration's. Without statistics, RabbitMQ shows only
+   * the user of a connection, so those of the migration's user are left out.
+   */
   List<String> clients() throws IOException {
-    return clients("");
+    List<Client> all = connections();
+    boolean isOnlyUserKnown =
+        all.stream().anyMatch(one -> one.protocol().isEmpty())
+            && !hasStatistics(api.get("/overview"));
+    return all.stream()
+        .filter(one -> !(isOnlyUserKnown && one.user().equals(user)))
+        .map(Client::label)
+        .toList();
   }
 
-  /** Those whose protocol has this text in its name. */
-  List<String> clients(String protocol) throws IOException {
-    List<String> clients = new ArrayList<>();
+  /** Returns all connections, but those that say that they are the migration's. */
+  List<Client> connections() throws IOException {
+    List<Client> clients = new ArrayList<>();
     for (JsonNode item :
         api.get(
             "/connections?columns=name,user,protocol,container_id,client_properties.connection_name,client_properties.client_id")) {
       JsonNode properties = item.path("client_properties");
       String label = properties.path("connection_name").asText("");
       String id = item.path("container_id").asText(properties.path("client_id").asText(""));
-      if (!label.startsWith(OWN_CONNECTION)
-          && !OWN_ID.matcher(id).matches()
-          && item.path("protocol").asText().contains(protocol)) {
+      if (!label.startsWith(OWN_CONNECTION) && !OWN_ID.matcher(id).matches()) {
         String address = item.path("name").asText().replaceFirst(" -> .*", "");
         String client = item.path("user").asText() + "@" + address;
-        clients.add(label.isEmpty() ? client : client + " (" + label + ")");
+        clients.add(
+            new Client(
+                label.isEmpty() ? client : client + " (" + label + ")",
+                item.path("user").asText(),
+                item.path("protocol").asText()));
       }
     }
     return clients;

@@ -71,7 +71,8 @@ record RabbitSurvey(
     }
     try (RabbitSide side = new RabbitSide(context, given)) {
       List<String> tags = tags(side.api(), given);
-      JsonNode overview = side.api().get("/overview");
+      side.api().bePatient();
+      JsonNode overview = side.overview();
       Rabbit rabbit =
           new Rabbit(
               given.apis(),
@@ -84,15 +85,48 @@ record RabbitSurvey(
       file.path("vhosts").forEach(vhost -> vhosts.add(vhost.path("name").asText()));
       requirePermissions(file, rabbit.user(), vhosts);
       tryBrokers(context, rabbit, vhosts);
-      Map<String, Topology> all = side.read();
-      Migration.Terms terms = terms(context, source, rabbit, overview);
-      Export export = new Export(file, all);
-      Migration migration = next(broker, rabbit, vhosts, export.adapt(), terms);
-      Obstacles obstacles = new Obstacles(migration, export, RabbitClients.of(side), overview);
-      Leftovers leftovers = Leftovers.find(new QuorateSide(broker), rabbit, export, obstacles);
-      return new RabbitSurvey(
-          requests, migration, leftovers, file.toString(), obstacles.warnings(), obstacles.harms());
+      try (RabbitSide reached = new RabbitSide(context, rabbit)) {
+        reached.api().bePatient();
+        Export export = new Export(file, reached.read());
+        export.addTypes(
+            reached.api().get("/vhosts?disable_stats=true"),
+            overview.path("default_queue_type").asText("classic"));
+        Migration.Terms terms = terms(context, source, rabbit, overview);
+        Migration migration = next(broker, rabbit, vhosts, export.adapt(), terms);
+        return findObstacles(requests, reached, migration, export, overview);
+      }
     }
+  }
+
+  private static RabbitSurvey findObstacles(
+      MigrationRequests requests,
+      RabbitSide side,
+      Migration migration,
+      Export export,
+      JsonNode overview)
+      throws IOException {
+    Broker broker = requests.broker();
+    Migration stored = Migration.in(broker.catalog());
+    RabbitClients clients = RabbitClients.of(side, export, RabbitSide.hasStatistics(overview));
+    Obstacles obstacles =
+        new Obstacles(
+            migration, stored == null || stored.phase().isOver(), export, clients, overview);
+    Leftovers leftovers =
+        Leftovers.find(new QuorateSide(broker), migration.rabbit(), export, obstacles);
+    SettingsComparison settings =
+        new SettingsComparison(
+            broker.catalog()::choiceAmong,
+            AppliedPolicies.read(side.api(), !export.parameters(Export.OPERATOR_POLICY).isEmpty()));
+    settings.compare(
+        export, leftovers.ownPolicies(), migration.terms().isVersion4(), clients.uses());
+    settings.addTo(obstacles);
+    return new RabbitSurvey(
+        requests,
+        migration,
+        leftovers,
+        export.file().toString(),
+        obstacles.warnings(),
+        obstacles.harms());
   }
 
   private static Migration.Terms terms(
@@ -188,7 +222,7 @@ record RabbitSurvey(
     for (BridgeUri one : hosts) {
       String protocol = one.isEncrypted() ? plain + "/ssl" : plain;
       for (JsonNode listener : listeners) {
-        if (listener.path("protocol").asText().equals(protocol)) {
+        if (listener.path("protocol").asText().equals(protocol) && listener.has("port")) {
           int port = listener.path("port").asInt();
           String scheme = one.isEncrypted() ? "amqps" : "amqp";
           brokers.add(new BridgeUri(scheme, null, null, one.host(), port, "", one.query()));
@@ -202,7 +236,10 @@ record RabbitSurvey(
   private static List<BridgeUri> brokers(JsonNode overview, List<BridgeUri> apis) {
     List<BridgeUri> brokers = ports(overview, "amqp", apis);
     if (brokers.isEmpty()) {
-      throw refuse("RabbitMQ has no AMQP port with the same encryption: name one with --amqp");
+      throw refuse(
+          RabbitSide.hasStatistics(overview)
+              ? "RabbitMQ has no AMQP port with the same encryption: name one with --amqp"
+              : "RabbitMQ collects no statistics, and so does not tell its AMQP port: name it with --amqp");
     }
     return brokers;
   }

@@ -148,6 +148,11 @@ record Topology(
     }
   }
 
+  /** Returns how many items RabbitMQ lists for it, with the default binding of each queue. */
+  long size() {
+    return 2L * queues.size() + exchanges.size() + bindings.size();
+  }
+
   /** The name of the twin or the exchange that the migration declares for a queue. */
   static String ownName(String queue) {
     String name = OWN_PREFIX + queue;

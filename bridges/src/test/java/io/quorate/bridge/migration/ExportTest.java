@@ -57,4 +57,29 @@ class ExportTest {
                 .formatted(source, key));
     assertThat(export.file().findValuesAsText("paused")).containsExactly(isPaused);
   }
+
+  @Test
+  void theTypesThatAnExportLacksComeFromTheLists() throws IOException {
+    Topology topology = new Topology();
+    topology.queues().put("old", new Topology.Queue("old", true, false, false, Map.of(), false));
+    Export export =
+        new Export(
+            Management.JSON.readTree(
+                ("{'vhosts':[{'name':'a'},{'name':'b'},{'name':'c'}],"
+                        + "'queues':[{'vhost':'a','name':'old','arguments':{}}]}")
+                    .replace('\'', '"')),
+            Map.of("a", topology));
+
+    export.addTypes(
+        Management.JSON.readTree(
+            ("[{'name':'a','default_queue_type':'quorum'},{'name':'b','default_queue_type':'classic'},"
+                    + "{'name':'c','default_queue_type':'undefined'}]")
+                .replace('\'', '"')),
+        "quorum");
+
+    assertThat(export.section("vhosts"))
+        .extracting(vhost -> vhost.path("default_queue_type").asText())
+        .containsExactly("quorum", "", "quorum");
+    assertThat(export.file().findValuesAsText("x-queue-type")).containsExactly("classic");
+  }
 }

@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.admin.Migrations.Force;
 import io.quorate.raftqueue.api.admin.Migrations.Phase;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,9 @@ class ObstaclesTest {
   private final Map<QueueName, Integer> consumers = new HashMap<>();
   private final Map<QueueName, RabbitSide.Use> uses = new HashMap<>();
 
+  private final List<RabbitSide.Client> connections = new ArrayList<>();
+  private boolean hasStatistics = true;
+
   private static JsonNode json(String text) throws IOException {
     return Management.JSON.readTree(text.replace('\'', '"'));
   }
@@ -31,9 +35,12 @@ class ObstaclesTest {
     Rabbit rabbit = new Rabbit(List.of(), OLD, "guest", "guest", true);
     return new Obstacles(
         new Migration(rabbit, List.of("/"), List.of(), Phase.RUNNING, Force.NONE, 0, 0, terms),
+        true,
         new Export(json(file), Map.of("/", topology)),
-        new RabbitClients(List.of(), List.of(), consumers, uses),
-        json("{'listeners':[{'protocol':'mqtt'},{'protocol':'amqp','port':5672},{'port':5680}]}"));
+        new RabbitClients(connections, consumers, uses),
+        json(
+            "{'disable_stats':%s,'listeners':[{'protocol':'mqtt'},{'protocol':'amqp','port':5672},{'port':5680}]}"
+                .formatted(!hasStatistics)));
   }
 
   private void bind(String queue, String key) {
@@ -134,5 +141,26 @@ class ObstaclesTest {
         .put("q", new Topology.Queue("q", false, false, true, Map.of(argument, 60_000L), false));
     uses.put(new QueueName("/", "q"), new RabbitSide.Use(clients, 0, ready, 0));
     assertThat(find("{}", false).harms()).hasSize(harms);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"AMQP 1.0, 1", "AMQP 1-0, 1", "AMQP 0-9-1, 0", "STOMP 1.0, 0"})
+  void aClientOfAmqp10IsRefusedUnderTheNameOfEachRelease(String protocol, int harms)
+      throws IOException {
+    connections.add(new RabbitSide.Client("app@host", "app", protocol));
+    assertThat(find("{}", true).harms()).hasSize(harms);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"guest, 1", "app, 0"})
+  void withoutStatisticsNoClientMayShareTheUserOfTheMigration(String user, int harms)
+      throws IOException {
+    hasStatistics = false;
+    connections.add(new RabbitSide.Client(user + "@host", user, ""));
+
+    Obstacles found = find("{}", true);
+
+    assertThat(found.harms()).hasSize(harms).allMatch(text -> text.contains("guest@host"));
+    assertThat(found.warnings()).anyMatch(text -> text.contains("cannot see clients of AMQP 1.0"));
   }
 }

@@ -10,6 +10,7 @@ import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.ParameterDefinition;
+import io.quorate.raftqueue.api.PolicyChoice;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueMove;
@@ -586,5 +587,21 @@ public final class LocalCatalog implements Catalog {
   /** The exclusive queues of a connection. */
   public List<QueueDefinition> queuesOwnedBy(String owner) {
     return read(s -> s.queues().ownedBy(owner).stream().map(QueueDestination::definition).toList());
+  }
+
+  @Override
+  public PolicyChoice choiceAmong(List<PolicyDefinition> definitions) {
+    Policies policies = Policies.of(definitions);
+    return new PolicyChoice() {
+      @Override
+      public @Nullable PolicyDefinition policy(QueueDefinition queue, boolean operator) {
+        return policies.find(queue, operator);
+      }
+
+      @Override
+      public @Nullable PolicyDefinition policy(ExchangeDefinition exchange) {
+        return policies.find(exchange);
+      }
+    };
   }
 }

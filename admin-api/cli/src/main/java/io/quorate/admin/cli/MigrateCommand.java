@@ -36,6 +36,9 @@ final class MigrateCommand extends CommandGroup {
   /** How long {@code finish} waits for the end. The migration goes on without the command. */
   private static final int FINISH_SECONDS = 45;
 
+  /** From this age on, the status says how old its figures are. */
+  private static final int OLD_SECONDS = 15;
+
   private static final Pattern USER_WITHOUT_PASSWORD = Pattern.compile("\\w+://([^:/@]+)@[^@]*");
 
   /** Options of the commands that end a migration. */
@@ -164,8 +167,8 @@ final class MigrateCommand extends CommandGroup {
       description = {
         "Show the connections, consumers and messages of both brokers.",
         "",
-        "A queue pulls from RabbitMQ, pushes to it, or rests. RabbitMQ's figures are up to ten"
-            + " seconds old."
+        "A queue pulls from RabbitMQ, pushes to it, or rests. Empty and unused queues are left out."
+            + " RabbitMQ's figures are up to ten seconds old, and about a minute with 5,000 queues."
       },
       footer = "  quorate migrate status --watch")
   void status() {
@@ -290,7 +293,17 @@ final class MigrateCommand extends CommandGroup {
     DefinitionsCommand.print("Bridges that do not run:", ofQueues, out);
     DefinitionsCommand.print("Clients of RabbitMQ:", migration.getClientsList(), out);
     out.println();
-    new Table<>(migration.getQueuesList())
+    long ageSeconds = (System.currentTimeMillis() - migration.getReadAt()) / 1_000;
+    if (isRead && ageSeconds >= OLD_SECONDS) {
+      out.printf("The figures of RabbitMQ's queues are %d s old.%n%n", ageSeconds);
+    }
+    List<MigratedQueue> active =
+        migration.getQueuesList().stream().filter(MigrateCommand::isActive).toList();
+    if (active.isEmpty()) {
+      out.println("No queue has messages or consumers.");
+      return;
+    }
+    new Table<>(active)
         .left("VHOST", MigratedQueue::getVhost)
         .left("QUEUE", MigratedQueue::getName)
         .left("BRIDGE", MigratedQueue::getDirection)
@@ -300,5 +313,12 @@ final class MigrateCommand extends CommandGroup {
         .right("IN QUORATE", queue -> queue.getQuorate().getMessages())
         .right("CONSUMERS", queue -> queue.getQuorate().getConsumers())
         .print(out);
+  }
+
+  private static boolean isActive(MigratedQueue queue) {
+    return queue.getMoved() > 0
+        || !queue.getDirection().equals("rest")
+        || !queue.getRabbitmq().equals(MigrationSide.getDefaultInstance())
+        || !queue.getQuorate().equals(MigrationSide.getDefaultInstance());
   }
 }

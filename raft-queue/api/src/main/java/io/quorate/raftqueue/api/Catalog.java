@@ -106,6 +106,11 @@ public interface Catalog extends QueuePlaces {
   /** Runs {@code listener} after each entry, which may change nothing. It must not block. */
   void onChanged(Runnable listener);
 
+  /** Chooses among other policies than its own, by the same rules. */
+  default PolicyChoice choiceAmong(List<PolicyDefinition> policies) {
+    throw new UnsupportedOperationException("this catalog matches no patterns");
+  }
+
   /** The policy that an exchange has; null without one. */
   default @Nullable PolicyDefinition policy(ExchangeDefinition exchange) {
     return null;
