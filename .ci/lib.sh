@@ -27,3 +27,35 @@ in_system() {
   shift
   systemd-nspawn --quiet --register=no --keep-unit --console=pipe --as-pid2 --tmpfs=/tmp:mode=1777,size=50% --directory="$directory" "$@"
 }
+
+# install_rabbitmq RELEASE: installs a RabbitMQ of release 3 beside the one in the path.
+install_rabbitmq() {
+  case $1 in
+    3.10) unpack_debian_rabbitmq "$tools/rabbitmq-$1" ;;
+    3.13) (from_conda "rabbitmq-$1" rabbitmq-server=3.13.7) ;;
+    *) fail "unknown release of RabbitMQ '$1': expected 3.10 or 3.13" ;;
+  esac
+}
+
+# Installed, Debian's package would start a service, and its Erlang would come before that of the other releases.
+unpack_debian_rabbitmq() (
+  local package program erlang
+  [ ! -d "$1" ] || exit 0
+  rm -rf "$1.new"
+  mkdir -p "$1.new/bin"
+  cd "$1.new"
+  apt-get update -qq
+  mapfile -t erlang < <(apt-cache depends --recurse --important rabbitmq-server | grep -E '^erlang-' | grep -v -e hipe -e abi)
+  apt-get download -qq rabbitmq-server "${erlang[@]}" 2>/dev/null
+  for package in *.deb; do
+    dpkg --extract "$package" .
+    rm "$package"
+  done
+  [ -e usr/lib/rabbitmq/lib/rabbitmq_server-3.10.8 ] || fail "expected RabbitMQ 3.10.8, as Debian 12 has it, got $(ls usr/lib/rabbitmq/lib)"
+  sed -i "s|/usr/lib/erlang|$1/usr/lib/erlang|" usr/lib/erlang/erts-*/bin/erl usr/lib/erlang/bin/erl
+  for program in usr/lib/erlang/erts-*/bin/epmd usr/lib/erlang/bin/{erl,escript} usr/lib/rabbitmq/lib/*/sbin/rabbitmq{-server,ctl}; do
+    printf '#!/bin/sh\nexec "%s" "$@"\n' "$1/$program" >"bin/${program##*/}"
+  done
+  chmod +x bin/*
+  mv "$1.new" "$1"
+)

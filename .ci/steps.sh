@@ -79,7 +79,11 @@ run_step() {
       ! has_part low-levels || build_releases 0.2.0 0.3.0
       end_to_end_tests "$processes"
       ;;
-    console | bridges | recovery) end_to_end_tests "$processes" ;;
+    bridges)
+      ! has_part migration || install_rabbitmq 3.13
+      end_to_end_tests "$processes"
+      ;;
+    console | recovery) end_to_end_tests "$processes" ;;
     faults | chaos | everything) end_to_end_tests 1 "${@:3}" ;;
     deployment)
       make_base

@@ -38,14 +38,19 @@ final class Itinerary {
 
   final Scenario scenario;
   private final Dice dice;
+
+  /** Whether messages follow a worker that polls RabbitMQ. */
+  private final boolean showsPolls;
+
   private final Set<Client> moved = EnumSet.noneOf(Client.class);
   private final Map<Stage, List<Visit>> visits = new EnumMap<>(Stage.class);
 
   /** Above the numbers that the generator gives to messages. */
   private int nextMessage = 100_000;
 
-  Itinerary(long seed) {
-    scenario = RabbitMqScenarios.draw(seed);
+  Itinerary(long seed, RabbitMqSource source) {
+    scenario = RabbitMqScenarios.draw(seed, source);
+    showsPolls = source != RabbitMqSource.WITHOUT_STATISTICS;
     dice = new Dice(~seed);
     scenario.setup().forEach(action -> add(Stage.BEFORE, action));
     Action backlog = scenario.actions().get(0);
@@ -90,7 +95,7 @@ final class Itinerary {
               "answer",
               "ack",
               "by",
-              dice.text("get", "consume"),
+              dice.text(showsPolls ? "get" : "consume", "consume"),
               "count",
               nextMessage,
               "ms",

@@ -24,11 +24,15 @@ public final class MigratedScenarios implements AutoCloseable {
    * The scenarios of seed 7 have the seeds from 70 on. For a control, both brokers are the same.
    */
   public MigratedScenarios(
-      LongStream seeds, List<Endpoint> from, List<Endpoint> to, Journal journal) {
+      LongStream seeds,
+      RabbitMqSource kind,
+      List<Endpoint> from,
+      List<Endpoint> to,
+      Journal journal) {
     source = from.get(0);
     for (long seed : seeds.toArray()) {
       for (int i = 0; i < SCENARIOS_OF_A_SEED; i++) {
-        all.add(new MovingClients(10 * seed + i, from, to, journal));
+        all.add(new MovingClients(10 * seed + i, kind, from, to, journal));
       }
     }
   }

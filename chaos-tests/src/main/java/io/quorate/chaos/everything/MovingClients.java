@@ -36,10 +36,11 @@ final class MovingClients implements AutoCloseable {
   private final Performer target;
   private volatile Stage stage = Stage.BEFORE;
 
-  MovingClients(long seed, List<Endpoint> from, List<Endpoint> to, Journal journal) {
+  MovingClients(
+      long seed, RabbitMqSource kind, List<Endpoint> from, List<Endpoint> to, Journal journal) {
     this.from = from;
     this.to = to;
-    itinerary = new Itinerary(seed);
+    itinerary = new Itinerary(seed, kind);
     scenario = itinerary.scenario;
     source = new Performer(() -> from, this::awaitMirror, journal, scenario, "");
     target = new Performer(() -> to, this::awaitMirror, journal, scenario, "");

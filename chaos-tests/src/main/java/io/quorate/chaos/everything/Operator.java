@@ -182,7 +182,10 @@ record Operator(String vhost) {
   Map<String, Long> lengths(Endpoint node) throws IOException, InterruptedException {
     Map<String, Long> lengths = new TreeMap<>();
     for (JsonElement queue :
-        call(node, "GET queues/" + vhost + "?columns=name,messages,state", Map.of())
+        call(
+                node,
+                "GET queues/" + vhost + "?enable_queue_totals=true&columns=name,messages,state",
+                Map.of())
             .getAsJsonArray()) {
       JsonObject fields = queue.getAsJsonObject();
       lengths.put(

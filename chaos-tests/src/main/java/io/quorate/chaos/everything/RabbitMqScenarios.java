@@ -17,7 +17,7 @@ final class RabbitMqScenarios {
   private static final int DELAY_QUEUE_EXPIRES_MS = DELAY_MS + 3_000;
 
   /** Without this factor, queues would expire before their migration has begun. */
-  private static final int EXPIRY_FACTOR = 10;
+  private static final int EXPIRY_FACTOR = 20;
 
   private static final Set<Feature> FEATURES =
       EnumSet.of(
@@ -58,16 +58,16 @@ final class RabbitMqScenarios {
 
   private RabbitMqScenarios() {}
 
-  static Scenario draw(long seed) {
+  static Scenario draw(long seed, RabbitMqSource source) {
     Scenario drawn = Generator.draw(seed, RabbitMqScenarios::features);
     int bytes = drawn.all(Verb.PUBLISH).findFirst().orElseThrow().number("bytes");
     List<Action> setup = new ArrayList<>();
     List<Action> actions = new ArrayList<>();
-    drawn.setup().forEach(action -> setup.add(adapt(action, bytes)));
+    drawn.setup().forEach(action -> setup.add(adapt(action, bytes, source)));
     for (Action action : drawn.actions()) {
       switch (action.verb()) {
         // A migration reads these when it starts.
-        case SET_POLICY, DELETE_POLICY -> setup.add(adapt(action, bytes));
+        case SET_POLICY, DELETE_POLICY -> setup.add(adapt(action, bytes, source));
         case SHOVEL -> {
           if (setup.stream().noneMatch(other -> other.verb() == Verb.SHOVEL)) {
             setup.add(action.with("end", "never"));
@@ -80,7 +80,7 @@ final class RabbitMqScenarios {
             REPAIR_DELETE,
             DELETE_SHOVEL,
             RESTART_SHOVEL -> {}
-        default -> actions.add(adapt(action, bytes));
+        default -> actions.add(adapt(action, bytes, source));
       }
     }
     return new Scenario(seed, setup, actions);
@@ -101,13 +101,20 @@ final class RabbitMqScenarios {
     return drawn;
   }
 
-  private static Action adapt(Action action, int bytes) {
+  private static Action adapt(Action action, int bytes, RabbitMqSource source) {
     return switch (action.verb()) {
       case ADD_VHOST -> action.with("rabbitmq", true);
-      case SET_POLICY ->
-          action.with(
-              "definition",
-              settings(action.table("definition"), CLASSIC_KEYS + QUORUM_KEYS, bytes));
+      case SET_POLICY -> {
+        // RabbitMQ 3.10 passes over other policies than the judge expects of later releases.
+        String ownKeys = source == RabbitMqSource.RELEASE_3_10 ? "" : CLASSIC_KEYS + QUORUM_KEYS;
+        // The judge cannot know how RabbitMQ breaks a tie, so ties have a check of their own.
+        boolean canTie = action.text("pattern").equals("^q") && action.number("priority") == 1;
+        yield action.with(
+            "definition",
+            settings(action.table("definition"), ownKeys, bytes),
+            "priority",
+            canTie ? 2 : action.number("priority"));
+      }
       case DECLARE -> {
         String ownKeys = action.text("x-queue-type").equals("quorum") ? QUORUM_KEYS : CLASSIC_KEYS;
         Action queue =
@@ -133,7 +140,7 @@ final class RabbitMqScenarios {
     kept.computeIfPresent(
         "max-length-bytes",
         (key, limit) -> (int) limit / (bytes + SettingsGenerator.PROPERTY_BYTES) * bytes);
-    if (ownKeys.contains(QUORUM_KEYS)) {
+    if (!ownKeys.equals(CLASSIC_KEYS)) {
       kept.replace("overflow", "reject-publish-dlx", "reject-publish");
     }
     return kept;

@@ -110,9 +110,9 @@ class GeneratorIT {
   void clientsOfAMigrationMoveInEveryOrderAndEndOnQuorate() {
     Set<List<Boolean>> places = new HashSet<>();
     for (long seed = 0; seed < 200; seed++) {
-      Itinerary itinerary = new Itinerary(seed);
+      Itinerary itinerary = new Itinerary(seed, RabbitMqSource.LATEST);
       List<Visit> moving = itinerary.visits(Stage.MOVING);
-      assertThat(moving).isEqualTo(new Itinerary(seed).visits(Stage.MOVING));
+      assertThat(moving).isEqualTo(new Itinerary(seed, RabbitMqSource.LATEST).visits(Stage.MOVING));
       assertThat(itinerary.visits(Stage.BEFORE))
           .noneMatch(Visit::hasMoved)
           .anyMatch(visit -> visit.action().verb() == Verb.PUBLISH);

@@ -75,7 +75,11 @@ record ManagedBroker(URI api, List<Address> addresses) {
 
   void addVhost(String vhost) throws Exception {
     call("PUT", "vhosts/" + vhost, "{}");
-    call("PUT", "permissions/" + vhost + "/guest", "{'configure':'.*','write':'.*','read':'.*'}");
+    permit(vhost, "guest");
+  }
+
+  void permit(String vhost, String user) throws Exception {
+    call("PUT", "permissions/" + vhost + "/" + user, "{'configure':'.*','write':'.*','read':'.*'}");
   }
 
   String uri(String vhost) {

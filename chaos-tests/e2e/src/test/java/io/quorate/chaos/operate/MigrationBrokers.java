@@ -1,5 +1,6 @@
 package io.quorate.chaos.operate;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonArray;
@@ -13,7 +14,9 @@ import io.quorate.chaos.cluster.Command;
 import io.quorate.chaos.cluster.Machine;
 import io.quorate.chaos.cluster.Requirements;
 import io.quorate.chaos.everything.Endpoint;
+import io.quorate.chaos.everything.RabbitMqSource;
 import java.io.IOException;
+import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,6 +28,10 @@ import java.util.concurrent.CompletableFuture;
 final class MigrationBrokers implements AutoCloseable {
   private static final String PLUGINS =
       "rabbitmq_shovel,rabbitmq_shovel_management,rabbitmq_federation,rabbitmq_federation_management";
+
+  /** Without statistics, only the user tells the connections of a migration from the others. */
+  private static final String USER = "migration";
+
   private static final Duration LIMIT = Duration.ofSeconds(90);
 
   /** The node that has joined last comes first, here and in the addresses of a migration. */
@@ -32,11 +39,13 @@ final class MigrationBrokers implements AutoCloseable {
 
   private final List<String> apis = new ArrayList<>();
   private final List<String> brokers = new ArrayList<>();
+  private final RabbitMqSource source;
   private final Cluster cluster;
 
   /** Between clusters of several nodes, a migration uses TLS. */
-  MigrationBrokers(Path directory, int nodes) throws Exception {
-    Requirements.check(RabbitMq.obstacle());
+  MigrationBrokers(RabbitMqSource source, Path directory, int nodes) throws Exception {
+    this.source = source;
+    Requirements.check(RabbitMq.obstacle(source));
     ClusterOptions options =
         ClusterOptions.named("migrations")
             .withNodes(nodes)
@@ -58,6 +67,7 @@ final class MigrationBrokers implements AutoCloseable {
           .evaluate(
               "rpc:multicall(application, set_env, [rabbit, dead_letter_worker_publisher_confirm_timeout, 3000]).");
       assertThat(rabbit().list("nodes")).hasSize(nodes);
+      rabbit().call("PUT", "users/" + USER, "{'password':'secret','tags':'administrator'}");
       cluster = starting.join();
     } catch (Exception | AssertionError e) {
       starting.thenAccept(Cluster::close);
@@ -68,7 +78,8 @@ final class MigrationBrokers implements AutoCloseable {
 
   private RabbitMq addRabbit(Path directory, String lines) throws IOException {
     Path home = Files.createDirectory(directory.resolve("rabbitmq-" + rabbits.size()));
-    rabbits.add(0, RabbitMq.start(home, PLUGINS, lines, rabbits.isEmpty() ? null : founder()));
+    rabbits.add(
+        0, RabbitMq.start(source, home, PLUGINS, lines, rabbits.isEmpty() ? null : founder()));
     return rabbits.get(0);
   }
 
@@ -147,20 +158,55 @@ final class MigrationBrokers implements AutoCloseable {
     cluster.awaitReady();
   }
 
-  /** Scenarios draw a delivery limit of 0 too. The judge excuses no message for that harm. */
-  JsonElement start() throws Exception {
-    JsonElement reply =
-        quorate()
+  /** Prepares the virtual hosts that the scenarios have added. */
+  void prepare() throws Exception {
+    for (String vhost : rabbit().list("vhosts", "name")) {
+      String name = URLEncoder.encode(vhost, UTF_8);
+      rabbit().permit(name, USER);
+      if (source == RabbitMqSource.RELEASE_3_10) {
+        rabbit()
             .call(
                 "PUT",
-                "migration",
-                "{'url':'%s','amqp_url':'%s','accept_harm':true}"
-                    .formatted(String.join(" ", apis), String.join(" ", brokers)));
-    if (reply.getAsJsonObject().get("harms") instanceof JsonArray harms) { // release 0.2.0 has none
-      assertThat(harms.asList())
-          .allMatch(harm -> harm.getAsString().contains("delivery limit of 0"));
+                "policies/" + name + "/mirrored",
+                "{'pattern':'','priority':-1,'apply-to':'queues',"
+                    + "'definition':{'ha-mode':'all','ha-sync-mode':'automatic'}}");
+      }
     }
+  }
+
+  /** Returns the harms that the plan names. */
+  List<String> plan() throws Exception {
+    return harms(request("plan"));
+  }
+
+  /**
+   * Scenarios draw a delivery limit of 0 too, and quorum queues without a limit. The judge excuses
+   * no message for these harms.
+   */
+  JsonElement start() throws Exception {
+    JsonElement reply = request("accept_harm");
+    assertThat(harms(reply))
+        .allMatch(
+            harm ->
+                harm.contains("delivery limit of 0")
+                    || (source.isRelease3() && harm.contains("sets no limit on the deliveries")));
     return reply;
+  }
+
+  private JsonElement request(String flag) throws Exception {
+    return quorate()
+        .call(
+            "PUT",
+            "migration",
+            "{'url':'%s','amqp_url':'%s','user':'%s','password':'secret','%s':true}"
+                .formatted(String.join(" ", apis), String.join(" ", brokers), USER, flag));
+  }
+
+  /** The reply of release 0.2.0 has no such list. */
+  private static List<String> harms(JsonElement reply) {
+    return reply.getAsJsonObject().get("harms") instanceof JsonArray harms
+        ? harms.asList().stream().map(JsonElement::getAsString).toList()
+        : List.of();
   }
 
   /** With force, because RabbitMQ lists closed connections for some seconds. */

@@ -8,6 +8,7 @@ import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Repository;
 import io.quorate.chaos.everything.Findings;
 import io.quorate.chaos.everything.MigratedScenarios;
+import io.quorate.chaos.everything.RabbitMqSource;
 import io.quorate.chaos.everything.journal.Journal;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,6 +33,14 @@ class MigrationProof {
 
   /** The clients stay on RabbitMQ, so a failure is a defect of this test or of RabbitMQ. */
   private static final boolean IS_CONTROL = Boolean.getBoolean("quorate.migration.control");
+
+  private static final RabbitMqSource SOURCE =
+      RabbitMqSource.named(System.getProperty("quorate.migration.source", "latest"));
+
+  /** The control has no plan, and that of an earlier release names no tie. */
+  private static final boolean HAS_TIES = !IS_CONTROL && System.getProperty("quorate.dist") == null;
+
+  private static final int TIES_OF_A_SEED = 4;
 
   private static final Duration FINISH_LIMIT = Duration.ofSeconds(90);
 
@@ -49,7 +59,7 @@ class MigrationProof {
   private void run(int nodes, long first, long end) throws Exception {
     List<Path> failed = new ArrayList<>();
     int atOnce = nodes == 1 ? SEEDS_AT_ONCE : CLUSTER_SEEDS_AT_ONCE;
-    try (MigrationBrokers brokers = new MigrationBrokers(directory, nodes)) {
+    try (MigrationBrokers brokers = new MigrationBrokers(SOURCE, directory, nodes)) {
       for (long seed = first; seed < end; seed += atOnce) {
         long last = Math.min(end, seed + atOnce) - 1;
         Path folder = folder("%d-%d-on-%d".formatted(seed, last, nodes));
@@ -59,10 +69,15 @@ class MigrationProof {
             MigratedScenarios scenarios =
                 new MigratedScenarios(
                     LongStream.rangeClosed(seed, last),
+                    SOURCE,
                     brokers.ofRabbitMq(),
                     IS_CONTROL ? brokers.ofRabbitMq() : brokers.ofQuorate(),
                     journal)) {
+          TiedPolicies ties = addTies(brokers, seed, last);
           hasFinished = migrate(brokers, scenarios, nodes > 1, folder);
+          if (ties != null && hasFinished) {
+            ties.assertKeptIn(brokers.quorate());
+          }
         } finally {
           brokers.copyLogs(folder);
         }
@@ -85,15 +100,30 @@ class MigrationProof {
     assertThat(failed).as("the folders of the migrations that have failed").isEmpty();
   }
 
+  /** Adds policies that tie, and changes them as the plan advises. */
+  private static @Nullable TiedPolicies addTies(MigrationBrokers brokers, long first, long last)
+      throws Exception {
+    if (!HAS_TIES) {
+      return null;
+    }
+    int queues = TIES_OF_A_SEED * (int) (last - first + 1);
+    TiedPolicies ties = new TiedPolicies(brokers.rabbit(), "ties-" + first, first, queues);
+    brokers.prepare();
+    say("the plan has named %d of %d ties".formatted(ties.resolve(brokers.plan()), queues));
+    return ties;
+  }
+
   /** Returns whether the migration has finished. */
   private static boolean migrate(
       MigrationBrokers brokers, MigratedScenarios scenarios, boolean hasFaults, Path folder)
       throws Exception {
     scenarios.start(
-        () ->
-            IS_CONTROL
-                ? null
-                : Files.writeString(folder.resolve("start.json"), brokers.start().toString()));
+        () -> {
+          brokers.prepare();
+          return IS_CONTROL
+              ? null
+              : Files.writeString(folder.resolve("start.json"), brokers.start().toString());
+        });
     scenarios.move(
         () -> {
           if (hasFaults) {
@@ -129,7 +159,7 @@ class MigrationProof {
   @Test
   void celeryMovesUnderLoadAndEveryResultArrives() throws Exception {
     Path folder = folder("celery");
-    try (MigrationBrokers brokers = new MigrationBrokers(directory, 1)) {
+    try (MigrationBrokers brokers = new MigrationBrokers(SOURCE, directory, 1)) {
       ManagedBroker rabbit = brokers.rabbit();
       ManagedBroker target = IS_CONTROL ? rabbit : brokers.quorate();
       try (MovingCelery one = new MovingCelery("workers-first", rabbit, target, folder);
@@ -137,6 +167,7 @@ class MigrationProof {
         List<MovingCelery> both = List.of(one, other);
         both.forEach(celery -> celery.await("works"));
         if (!IS_CONTROL) {
+          brokers.prepare();
           brokers.start();
         }
         both.forEach(MovingCelery::proceed);
@@ -160,7 +191,12 @@ class MigrationProof {
   private static Path folder(String name) throws IOException {
     return Files.createDirectories(
         Repository.module()
-            .resolve("target/proof/" + (IS_CONTROL ? "control-" : "migration-") + name));
+            .resolve(
+                "target/proof/"
+                    + (IS_CONTROL ? "control-" : "migration-")
+                    + SOURCE.label()
+                    + "-"
+                    + name));
   }
 
   private static void say(String text) {

@@ -3,6 +3,7 @@ package io.quorate.chaos.operate;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Command;
 import io.quorate.chaos.cluster.Machine;
+import io.quorate.chaos.everything.RabbitMqSource;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -32,6 +33,7 @@ public final class RabbitMq implements AutoCloseable {
   static final String LOGIN =
       "Basic " + Base64.getEncoder().encodeToString("guest:guest".getBytes(StandardCharsets.UTF_8));
 
+  private final RabbitMqSource source;
   private final Path home;
   private final int distributionPort = ReservedPort.next();
   private final String name;
@@ -45,7 +47,8 @@ public final class RabbitMq implements AutoCloseable {
   public final int amqpPort = ReservedPort.next();
   private final int httpPort = ReservedPort.next();
 
-  private RabbitMq(Path home, @Nullable RabbitMq founder) {
+  private RabbitMq(RabbitMqSource source, Path home, @Nullable RabbitMq founder) {
+    this.source = source;
     this.home = home;
     name = (founder == null ? "definitions" : "node" + amqpPort) + "@localhost";
     epmdPort = founder == null ? ReservedPort.next() : founder.epmdPort;
@@ -55,6 +58,22 @@ public final class RabbitMq implements AutoCloseable {
 
   public static Optional<String> obstacle() {
     return Machine.obstacle("rabbitmq-server");
+  }
+
+  static Optional<String> obstacle(RabbitMqSource source) {
+    if (!source.isRelease3()) {
+      return obstacle();
+    }
+    return Files.isDirectory(programs(source))
+        ? Optional.empty()
+        : Optional.of(
+            "RabbitMQ %s is missing: '.ci/run migration' and 'chaos-tests/prove migration-from' install it"
+                .formatted(source.label()));
+  }
+
+  /** Returns where the function {@code install_rabbitmq} of CI puts a release. */
+  private static Path programs(RabbitMqSource source) {
+    return Path.of(System.getenv("HOME"), ".cache/quorate/tools/rabbitmq-" + source.label(), "bin");
   }
 
   /** Runs the program {@code rabbitmqadmin} in Python, which the management plugin contains. */
@@ -105,13 +124,14 @@ public final class RabbitMq implements AutoCloseable {
 
   /** With other plugins beside that for management, and more lines in its configuration. */
   public static RabbitMq start(Path home, String plugins, String lines) throws IOException {
-    return start(home, plugins, lines, null);
+    return start(RabbitMqSource.LATEST, home, plugins, lines, null);
   }
 
   /** The new node joins the cluster of the founder, if there is one. */
-  static RabbitMq start(Path home, String plugins, String lines, @Nullable RabbitMq founder)
+  static RabbitMq start(
+      RabbitMqSource source, Path home, String plugins, String lines, @Nullable RabbitMq founder)
       throws IOException {
-    RabbitMq broker = new RabbitMq(home, founder);
+    RabbitMq broker = new RabbitMq(source, home, founder);
     try {
       Files.writeString(
           home.resolve("rabbitmq.conf"),
@@ -122,10 +142,18 @@ public final class RabbitMq implements AutoCloseable {
           """
                   .formatted(broker.amqpPort, broker.httpPort)
               + (founder == null ? "" : broker.peers(founder))
+              + (source == RabbitMqSource.WITHOUT_STATISTICS
+                  ? "management_agent.disable_metrics_collector = true\n"
+                  : "")
               + lines);
       Files.writeString(home.resolve("plugins"), "[rabbitmq_management," + plugins + "].\n");
       if (founder == null) {
-        broker.run("epmd", "-address", "127.0.0.1", "-port", Integer.toString(broker.epmdPort));
+        broker.run(
+            source.isRelease3() ? broker.program("epmd") : "epmd",
+            "-address",
+            "127.0.0.1",
+            "-port",
+            Integer.toString(broker.epmdPort));
       }
       broker.runServer();
       return broker;
@@ -149,7 +177,10 @@ public final class RabbitMq implements AutoCloseable {
     Await.until("RabbitMQ replies", Duration.ofSeconds(240), this::isServing);
   }
 
-  private static String program(String name) {
+  private String program(String name) {
+    if (source.isRelease3()) {
+      return programs(source).resolve(name).toString();
+    }
     return Files.exists(DEBIAN) ? DEBIAN.resolveSibling(name).toString() : name;
   }
 
@@ -161,11 +192,19 @@ public final class RabbitMq implements AutoCloseable {
     }
   }
 
+  /** Returns the processor time that the broker has used. */
+  Duration processorTime() {
+    ProcessHandle server = processes.element().toHandle();
+    return Stream.concat(Stream.of(server), server.descendants())
+        .flatMap(process -> process.info().totalCpuDuration().stream())
+        .reduce(Duration.ZERO, Duration::plus);
+  }
+
   /** Ends the broker with SIGKILL, and starts it with the same data and ports. */
   void killAndRestart() throws IOException, InterruptedException {
     // RabbitMQ writes the name of a new quorum queue up to a second late. A kill before that loses
     // the queue's messages, and can leave it without a leader (rabbitmq-server, issue 15725).
-    evaluate("ok = dets:sync(ra_directory_reverse), ok = dets:sync(ra_log_meta).");
+    evaluate("[ok = dets:sync(Table) || Table <- dets:all()].");
     kill(processes.pop());
     runServer();
   }
@@ -209,6 +248,9 @@ public final class RabbitMq implements AutoCloseable {
                     "-start_epmd false -rabbit core_metrics_gc_interval 86400000"),
                 Map.entry("ERL_EPMD_ADDRESS", "127.0.0.1"),
                 Map.entry("ERL_EPMD_PORT", Integer.toString(epmdPort))));
+    if (source.isRelease3()) {
+      builder.environment().put("PATH", programs(source) + ":" + System.getenv("PATH"));
+    }
     processes.push(builder.start());
   }
 
