@@ -3,6 +3,7 @@ package io.quorate.node;
 import io.quorate.admin.OperatorKey;
 import io.quorate.admin.grpc.AdminServer;
 import io.quorate.admin.http.HttpApi;
+import io.quorate.admin.http.HttpSettings;
 import io.quorate.admin.service.LocalReports;
 import io.quorate.admin.service.Services;
 import io.quorate.frontend.core.admin.AdminMessages;
@@ -88,6 +89,10 @@ final class Administration implements AutoCloseable {
     SignOn signOn = OpenIdClient.of(settings.settings());
     HttpApi started = HttpApi.start(host, tls, maxConnections, shared, node, signOn);
     node.addListener(tls == null ? "http" : "https", host, started.port());
+    int plainPort = settings.get(HttpSettings.PLAIN_PORT);
+    if (plainPort != 0) {
+      node.addListener("http", host, plainPort);
+    }
     api = started;
     watch("connections to the HTTP API", new LoopProgress(started.loop()));
     watch("connections to the admin API", new LoopProgress(admin.loop()));

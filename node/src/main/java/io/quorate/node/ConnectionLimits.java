@@ -1,5 +1,6 @@
 package io.quorate.node;
 
+import io.quorate.admin.http.HttpSettings;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.bridge.BridgeSettings;
 import io.quorate.frontend.core.AmqpSettings;
@@ -39,15 +40,17 @@ final class ConnectionLimits {
    */
   private record Use(Setting<Integer> setting, int handles) {}
 
-  /** HTTP has two ports, and a relayed connection has two sockets. */
-  private static final List<Use> BESIDE_CLIENTS =
-      List.of(
-          new Use(NodeSettings.HTTP_MAX_CONNECTIONS, 2),
-          new Use(AdminSettings.MAX_CONNECTIONS, 1),
-          new Use(BridgeSettings.MAX_CONNECTIONS, 1),
-          new Use(LinkSettings.RELAY_CONNECTIONS, 2));
-
   private ConnectionLimits() {}
+
+  /** HTTP has two or three ports, and a relayed connection has two sockets. */
+  private static List<Use> besideClients(SettingValues settings) {
+    int httpPorts = settings.get(HttpSettings.PLAIN_PORT) == 0 ? 2 : 3;
+    return List.of(
+        new Use(NodeSettings.HTTP_MAX_CONNECTIONS, httpPorts),
+        new Use(AdminSettings.MAX_CONNECTIONS, 1),
+        new Use(BridgeSettings.MAX_CONNECTIONS, 1),
+        new Use(LinkSettings.RELAY_CONNECTIONS, 2));
+  }
 
   /** Logs the limits that it has lowered. */
   static Configuration fit(Configuration settings) {
@@ -102,10 +105,11 @@ final class ConnectionLimits {
     int wantedClients = settings.get(AmqpSettings.MAX_CONNECTIONS);
     long left = Math.max(MIN_HANDLES, handles);
     long ofClients = Math.min(wantedClients, left * 2 / 3);
-    int shares = BESIDE_CLIENTS.stream().mapToInt(Use::handles).sum();
+    List<Use> uses = besideClients(settings);
+    int shares = uses.stream().mapToInt(Use::handles).sum();
     // The lowest comes first, so that the others get what it leaves of its share.
     for (Use use :
-        BESIDE_CLIENTS.stream()
+        uses.stream()
             .sorted(Comparator.comparingInt(one -> settings.get(one.setting())))
             .toList()) {
       int limit = (int) Math.min(settings.get(use.setting()), (left - ofClients) / shares);

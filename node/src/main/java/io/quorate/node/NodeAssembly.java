@@ -201,6 +201,7 @@ final class NodeAssembly implements AutoCloseable {
         .add("admin.port", host, settings.get(AdminSettings.PORT))
         .add("http.port", host, settings.get(NodeSettings.HTTP_PORT))
         .add("api.port", host, settings.get(HttpSettings.PORT))
+        .add("api.plain-port", host, settings.get(HttpSettings.PLAIN_PORT))
         .run();
 
     ServerTls tls = NodeKeys.open(settings);

@@ -492,6 +492,87 @@ class TlsTest {
     assertThatThrownBy(() -> liveness("http")).isInstanceOf(IOException.class);
   }
 
+  @Test
+  void theHttpApiHasAPlainPortOnlyOnRequest() throws Exception {
+    assertThat(Files.readAllLines(file("data").resolve(PortsFile.NAME)))
+        .noneMatch(line -> line.startsWith("http "));
+    node.close();
+    int plainPort = FreePort.reserve();
+    startNode(Map.of("QUORATE_API_PLAIN_PORT", Integer.toString(plainPort)));
+    assertBothPortsOfTheApi(plainPort, node.apiPort());
+  }
+
+  @Test
+  void theHttpApiHasBothPortsOfRabbitMqsConfiguration() throws Exception {
+    node.close();
+    int plainPort = FreePort.reserve();
+    int tlsPort = FreePort.reserve();
+    Path rabbitMq = Files.createDirectory(file("rabbitmq"));
+    Files.writeString(
+        rabbitMq.resolve("rabbitmq.conf"),
+        """
+        ssl_options.certfile = %1$s
+        ssl_options.keyfile = %2$s
+        listeners.ssl.default = %3$d
+        management.ssl.certfile = %1$s
+        management.ssl.keyfile = %2$s
+        management.ssl.port = %4$d
+        management.tcp.port = %5$d
+        """
+            .formatted(file("node.pem"), file("node.key"), amqpPort, tlsPort, plainPort));
+    Configuration settings =
+        Configuration.load(
+            null,
+            Map.of(),
+            Map.of(
+                "rabbitmq.dir", rabbitMq.toString(),
+                "bind.host", "127.0.0.1",
+                "data.dir", file("data").toString(),
+                "raft.port", Integer.toString(raftPort),
+                "amqp.port", "0",
+                "admin.port", "0",
+                "http.port", "0"));
+    assertThat(settings.warnings()).noneMatch(line -> line.contains("management."));
+    node = NodeAssembly.start(settings, new CompletableFuture<>());
+    assertBothPortsOfTheApi(plainPort, tlsPort);
+  }
+
+  private void assertBothPortsOfTheApi(int plainPort, int tlsPort) throws Exception {
+    String plain = "http://localhost:" + plainPort + "/api/";
+    String encrypted = "https://localhost:" + tlsPort + "/api/";
+    for (String api : List.of(plain, encrypted)) {
+      assertThat(call("GET", api + "whoami", "guest").body()).contains("\"name\":\"guest\"");
+      assertThat(call("GET", api + "whoami", "wrong").statusCode()).isEqualTo(401);
+    }
+    // A browser drops a cookie with this attribute if it comes without TLS.
+    assertThat(sessionCookie(plain)).doesNotContain("Secure");
+    assertThat(sessionCookie(encrypted)).endsWith("; Secure");
+    assertThatThrownBy(() -> call("GET", encrypted.replace("https", "http") + "whoami", "guest"))
+        .isInstanceOf(IOException.class);
+    assertThat(Files.readAllLines(file("data").resolve(PortsFile.NAME)))
+        .contains("http 127.0.0.1 " + plainPort, "https 127.0.0.1 " + tlsPort);
+  }
+
+  private String sessionCookie(String api) throws Exception {
+    return call("POST", api + "quorate/v1/session", "guest")
+        .headers()
+        .firstValue("set-cookie")
+        .orElseThrow();
+  }
+
+  private HttpResponse<String> call(String method, String url, String password) throws Exception {
+    byte[] login = ("guest:" + password).getBytes(StandardCharsets.UTF_8);
+    return HttpClient.newBuilder()
+        .sslContext(context(null))
+        .build()
+        .send(
+            HttpRequest.newBuilder(URI.create(url))
+                .method(method, HttpRequest.BodyPublishers.noBody())
+                .header("authorization", "Basic " + Base64.getEncoder().encodeToString(login))
+                .build(),
+            HttpResponse.BodyHandlers.ofString());
+  }
+
   private String liveness(String scheme) throws Exception {
     URI page = URI.create("%s://localhost:%d/health/live".formatted(scheme, node.httpPort()));
     return HttpClient.newBuilder()

@@ -94,7 +94,6 @@ public final class HttpApi implements AutoCloseable {
         new Sessions(
             status.nodeId(),
             HttpSettings.pathPrefix(settings),
-            tls != null,
             settings.get(HttpSettings.SESSION).toNanos());
     ClusterSessions shared = new ClusterSessions(services, sessions);
     shared.start();
@@ -108,9 +107,9 @@ public final class HttpApi implements AutoCloseable {
    * Starts to listen.
    *
    * @param tls null without encryption
-   * @param maxConnections a further one closes the oldest
+   * @param maxConnections of each port; a further one closes the oldest
    * @param signOn null without single sign-on
-   * @throws IOException if the port cannot be opened
+   * @throws IOException if a port cannot be opened
    */
   public static HttpApi start(
       String host,
@@ -122,10 +121,15 @@ public final class HttpApi implements AutoCloseable {
       throws IOException {
     HttpApi api = new HttpApi(tls, services, node, signOn);
     try {
+      Router router = api.router();
       api.port =
-          api.server.listen(
-              host, api.settings.get(HttpSettings.PORT), tls, maxConnections, api.router());
+          api.server.listen(host, api.settings.get(HttpSettings.PORT), tls, maxConnections, router);
       LOG.info("HTTP API listens on {}:{}", host, api.port);
+      int plainPort = api.settings.get(HttpSettings.PLAIN_PORT);
+      if (plainPort != 0) {
+        api.server.listen(host, plainPort, null, maxConnections, router);
+        LOG.info("HTTP API listens on {}:{} without TLS", host, plainPort);
+      }
       return api;
     } catch (IOException e) {
       api.close();
@@ -387,7 +391,7 @@ public final class HttpApi implements AutoCloseable {
     return task -> context.runOnContext(none -> task.run());
   }
 
-  /** The TCP port. */
+  /** The TCP port of {@link HttpSettings#PORT}. */
   public int port() {
     return port;
   }

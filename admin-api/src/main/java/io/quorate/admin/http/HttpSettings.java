@@ -22,6 +22,14 @@ public final class HttpSettings {
               + " management API. It uses TLS if tls.certificate is set. admin.max-calls, "
               + "admin.request-timeout and http.max-connections apply to it too.");
 
+  public static final Setting<Integer> PLAIN_PORT =
+      GROUP.declare(
+          "api.plain-port",
+          ValueTypes.integer(0, 65535, "(0: none)"),
+          "0",
+          "Additional port of the web console and of the HTTP API, which never uses TLS. It is"
+              + " for clients that cannot use the TLS of api.port.");
+
   public static final Setting<String> PATH_PREFIX =
       GROUP.declare(
           "api.path-prefix",

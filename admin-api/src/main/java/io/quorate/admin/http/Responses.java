@@ -41,6 +41,10 @@ final class Responses {
       Executor executor) {
     HttpServerResponse response = context.response().setStatusCode(reply.status());
     reply.headers().forEach(response::putHeader);
+    String cookie = response.headers().get("Set-Cookie");
+    if (cookie != null && context.request().isSSL()) { // a node can have a plain port too
+      response.putHeader("Set-Cookie", Sessions.secured(cookie));
+    }
     Supplier<CompletableFuture<List<JsonObject>>> parts = reply.parts();
     if (parts != null) {
       asJson(response).setChunked(true);

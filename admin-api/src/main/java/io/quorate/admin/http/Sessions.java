@@ -38,21 +38,19 @@ final class Sessions {
 
   private final int node;
   private final String pathPrefix;
-  private final boolean isEncrypted;
   private final long idleNanos;
   private final SecureRandom random = new SecureRandom();
 
   /** The one that was not used for the longest time is the first. */
   private final Map<String, Session> sessions = new LinkedHashMap<>();
 
-  Sessions(int node, boolean isEncrypted, long idleNanos) {
-    this(node, "", isEncrypted, idleNanos);
+  Sessions(int node, long idleNanos) {
+    this(node, "", idleNanos);
   }
 
-  Sessions(int node, String pathPrefix, boolean isEncrypted, long idleNanos) {
+  Sessions(int node, String pathPrefix, long idleNanos) {
     this.node = node;
     this.pathPrefix = pathPrefix;
-    this.isEncrypted = isEncrypted;
     this.idleNanos = idleNanos;
   }
 
@@ -138,12 +136,11 @@ final class Sessions {
   }
 
   String header(String token) {
-    return COOKIE
-        + "="
-        + token
-        + "; Path="
-        + pathPrefix
-        + "/; HttpOnly; SameSite=Strict"
-        + (isEncrypted ? "; Secure" : "");
+    return COOKIE + "=" + token + "; Path=" + pathPrefix + "/; HttpOnly; SameSite=Strict";
+  }
+
+  /** Returns a header {@code set-cookie} whose cookie the browser sends only with TLS. */
+  static String secured(String header) {
+    return header.contains("; Secure") ? header : header + "; Secure";
   }
 }

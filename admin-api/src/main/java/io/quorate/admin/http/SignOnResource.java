@@ -169,9 +169,7 @@ final class SignOnResource implements Routes.Resource {
 
   /** A proxy may have ended TLS. */
   private static String secured(String cookie, String console) {
-    return console.startsWith("https:") && !cookie.endsWith("; Secure")
-        ? cookie + "; Secure"
-        : cookie;
+    return console.startsWith("https:") ? Sessions.secured(cookie) : cookie;
   }
 
   private static String state(String verifier) {

@@ -57,7 +57,7 @@ class OpenApiTest {
 
   @SuppressWarnings("NullAway") // the table alone is needed: no endpoint is called
   private static List<Endpoint> endpoints() {
-    return Routes.of(null, null, null, null, new Sessions(1, false, 0), null, null);
+    return Routes.of(null, null, null, null, new Sessions(1, 0), null, null);
   }
 
   private static JsonObject document() {

@@ -13,7 +13,7 @@ class SessionsTest {
   @Test
   void aSessionEndsAfterItsTimeWithoutARequest() throws Exception {
     long idleNanos = TimeUnit.SECONDS.toNanos(2);
-    Sessions sessions = new Sessions(1, false, idleNanos);
+    Sessions sessions = new Sessions(1, idleNanos);
     String used = token(sessions.begin("alice"));
     String unused = token(sessions.begin("bob"));
     long begun = System.nanoTime();
@@ -27,7 +27,7 @@ class SessionsTest {
 
   @Test
   void aSessionBeyondAThousandEndsTheOneThatWasNotUsedForTheLongestTime() {
-    Sessions sessions = new Sessions(1, false, Long.MAX_VALUE);
+    Sessions sessions = new Sessions(1, Long.MAX_VALUE);
     List<String> tokens =
         IntStream.range(0, 1_000).mapToObj(i -> token(sessions.begin("user " + i))).toList();
     assertThat(sessions.use(tokens.get(0))).isEqualTo("user 0");
@@ -41,7 +41,7 @@ class SessionsTest {
 
   @Test
   void aSaltedDigestEndsOnlyTheSessionsWithItsCredentials() {
-    Sessions sessions = new Sessions(1, false, Long.MAX_VALUE);
+    Sessions sessions = new Sessions(1, Long.MAX_VALUE);
     String alice = token(sessions.begin("alice"));
     String bob = token(sessions.begin("bob"));
     String digest = Sessions.digest("salt", "alice");

@@ -143,6 +143,7 @@ final class Consistency {
       claim(users, configuration.get(AdminSettings.PORT), "admin.port", problems);
       claim(users, configuration.get(NodeSettings.HTTP_PORT), "http.port", problems);
       claim(users, configuration.get(HttpSettings.PORT), "api.port", problems);
+      claim(users, configuration.get(HttpSettings.PLAIN_PORT), "api.plain-port", problems);
     }
   }
 

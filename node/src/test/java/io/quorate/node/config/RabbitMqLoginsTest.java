@@ -1,8 +1,10 @@
 package io.quorate.node.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.quorate.admin.http.HttpSettings;
 import io.quorate.node.lifecycle.DataDirectory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,6 +31,22 @@ class RabbitMqLoginsTest {
       "auth_backends.1.authn = ldap;auth_backends.1.authz = internal;auth_ldap.servers.1 = a";
 
   @TempDir Path directory;
+
+  @Test
+  void anOwnPortOfTheApiReplacesBothOfRabbitMq() throws Exception {
+    Configuration settings =
+        load(
+            "TLS;management.ssl.port = 15671;management.tcp.port = 15672",
+            Map.of("QUORATE_API_PORT", "15672"));
+    assertThat(settings.get(HttpSettings.PLAIN_PORT)).isZero();
+    assertThat(settings.warnings()).anyMatch(line -> line.contains("management.tcp.port has no"));
+  }
+
+  @Test
+  void theTwoPortsOfTheApiMustDiffer() {
+    assertThatThrownBy(() -> load("TLS", Map.of("QUORATE_API_PLAIN_PORT", "15672")))
+        .hasMessageContaining("api.port and api.plain-port have the same port 15672");
+  }
 
   private Configuration load(String lines) throws Exception {
     return load(lines, Map.of());
@@ -63,6 +81,11 @@ class RabbitMqLoginsTest {
           TLS;ssl_options.verify = verify_none|tls.client-ca|``
           TLS;ssl_options.versions.1 = tlsv1.2;ssl_options.versions.2 = tlsv1.1|tls.versions|[TLSv1.2]
           management.ssl.port = 15671;management.ssl.certfile = /m;management.ssl.keyfile = /k|tls.key|/k
+          management.ssl.port = 15671;management.ssl.certfile = /m;management.tcp.port = 15672|api.port|15671
+          management.ssl.port = 15671;management.ssl.certfile = /m;management.tcp.port = 15672|api.plain-port|15672
+          management.ssl.port = 15671;management.ssl.certfile = /m;management.tcp.port = 15671|api.plain-port|0
+          management.ssl.port = 15671;management.ssl.certfile = /m|api.plain-port|0
+          TLS;management.tcp.port = 8080|api.plain-port|0
           management.listener.ssl = true;management.listener.ssl_opts.certfile = /m|tls.certificate|/m
           management.listener.ssl = true;management.listener.ssl_opts.certfile = /m;management.listener.ssl_opts.keyfile = /k|tls.key|/k
           management.listener.ssl = false;management.listener.ssl_opts.certfile = /m|tls.certificate|``

@@ -190,7 +190,7 @@ public final class RabbitMqConfiguration {
     translateAdvertised("stream.advertised_", "stream.advertised-address");
     translateAdvertised("stream.advertised_tls_", "stream.advertised-tls-address");
     translateHosts();
-    to.copy("api.port", "management.ssl.port", "management.tcp.port", "management.listener.port");
+    translateApiPorts();
     to.copy("http.port", "prometheus.tcp.port");
     to.copy("api.path-prefix", "management.path_prefix");
     to.copy("metrics.per-object", "prometheus.return_per_object_metrics");
@@ -207,6 +207,16 @@ public final class RabbitMqConfiguration {
     if (!origins.isEmpty() && !origins.get(0).is("none")) {
       String list = origins.stream().map(Entry::value).collect(Collectors.joining(","));
       to.set("api.origins", list, origins.get(0));
+    }
+  }
+
+  /** An operator who has set api.port has chosen the ports, and may have taken the plain one. */
+  private void translateApiPorts() {
+    to.copy("api.port", "management.ssl.port", "management.tcp.port", "management.listener.port");
+    if (!to.isSet("api.port")) {
+      to.take("management.ssl.port")
+          .flatMap(tls -> to.take("management.tcp.port").filter(one -> !one.is(tls.value())))
+          .ifPresent(plain -> to.set("api.plain-port", plain.value(), plain));
     }
   }
 

@@ -75,6 +75,10 @@ final class RabbitMqTls {
     to.copy("tls.key", group + "keyfile");
     to.copy("tls.key-password", group + "password");
     to.copy("tls.issuers", group + "cacertfile");
+    // RabbitMQ's operator repeats these files for the HTTP API, where they do have their effect
+    for (String file : List.of("keyfile", "cacertfile")) {
+      to.take(group + file).ifPresent(one -> to.take(one.key(), "management.ssl." + file));
+    }
     translateVersions(to, to.takeAll(group + "versions"));
     translateClients(to, isLogin);
     RabbitMqLogins.refuseUnlessFalse(to, "ssl_options.crl_check");
