@@ -51,7 +51,7 @@ resources:
   limits:
     memory: 4Gi
 
-# Settings of all nodes, see docs/configuration.md: {amqp.heartbeat: 30s}
+# Settings of all nodes, see docs/configuration.md: {amqp.heartbeat: 30s}. A $ has no special meaning here; for $(POD_NAME), use extraEnv.
 settings: {}
 # Settings whose values are in Secrets: {default.password: {name: first-user, key: password}}
 secretSettings: {}

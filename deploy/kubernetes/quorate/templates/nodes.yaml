@@ -28,6 +28,7 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- $longestWait := 604800 }}
 {{- $nodes := list }}
 {{- $addresses := list }}
 {{- range $pod := until (int .Values.founders) }}
@@ -113,8 +114,8 @@ spec:
       {{- end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # More than preStop and stop.timeout.
-      terminationGracePeriodSeconds: 60
+      # A week for preStop, and a minute for stop.timeout. A pod that nobody needs stops at once.
+      terminationGracePeriodSeconds: {{ add $longestWait 60 }}
       securityContext:
         runAsNonRoot: true
         {{- if not .Values.platformChoosesUser }}
@@ -176,9 +177,10 @@ spec:
             - name: QUORATE_DEFINITIONS_FILE
               value: /etc/quorate/definitions/definitions.json
             {{- end }}
+            {{- /* Kubernetes expands $(NAME) in a value, and reduces $$ to $. */}}
             {{- range $setting, $value := .Values.settings }}
             - name: {{ include "quorate.variable" $setting }}
-              value: {{ ternary $value (toJson $value) (kindIs "string" $value) | quote }}
+              value: {{ ternary $value (toJson $value) (kindIs "string" $value) | replace "$" "$$" | quote }}
             {{- end }}
             {{- range $setting, $secret := .Values.secretSettings }}
             - name: {{ include "quorate.variable" $setting }}
@@ -203,6 +205,8 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 9
+            # A stuck node must not wait in preStop for its restart.
+            terminationGracePeriodSeconds: 60
           # Ready means that the replicas have caught up: updates and evictions wait for that.
           readinessProbe:
             httpGet:
@@ -212,12 +216,26 @@ spec:
             timeoutSeconds: 5
           lifecycle:
             preStop:
-              # The first seconds let the services send new connections to other nodes. Then the pod stays for up to 20 s while a majority needs it.
+              # An update deletes a pod although one with a lower number is down, so the pod stays while a majority needs it.
               exec:
                 command:
                   - bash
                   - -c
-                  - sleep 5; timeout 20 bash -c 'while /opt/quorate/bin/probe get http://127.0.0.1:15692/health/stop; [ $? = 22 ]; do sleep 1; done' || true
+                  - |
+                    check() { /opt/quorate/bin/probe get "http://127.0.0.1:15692/health/$1" 2>&1; }
+                    {{- if semverCompare "<1.34.0-0" .Capabilities.KubeVersion.Version }}
+                    # This Kubernetes ignores minReadySeconds for parallel pods, so the clients of the previous pod get their time here.
+                    sleep 30
+                    {{- else }}
+                    # The services need a moment to send new connections to other nodes.
+                    sleep 5
+                    {{- end }}
+                    in_vain=0
+                    while [ "$in_vain" -lt 30 ] && [ "$SECONDS" -lt {{ $longestWait }} ] && [ ! -e /tmp/stop ] && check stop | grep -q 'replied with 503'; do
+                      # A wait protects nothing if the majority is lost already, or if the release is deleted with its services.
+                      if check ready >/dev/null && getent hosts {{ $name }}-nodes >/dev/null; then in_vain=0; else let in_vain+=1; fi
+                      sleep 1
+                    done
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

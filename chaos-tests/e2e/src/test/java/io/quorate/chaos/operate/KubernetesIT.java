@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import com.sun.net.httpserver.HttpServer;
 import io.kubernetes.client.openapi.JSON;
 import io.kubernetes.client.openapi.models.V1ConfigMap;
 import io.kubernetes.client.openapi.models.V1Ingress;
@@ -19,6 +20,7 @@ import io.quorate.chaos.cluster.Machine;
 import io.quorate.chaos.cluster.Repository;
 import io.quorate.chaos.cluster.Requirements;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,10 +31,13 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -227,6 +232,130 @@ class KubernetesIT {
         .isNotEqualTo(before);
   }
 
+  /** Kubernetes turns $$ into $, and then does not expand a name in parentheses after it. */
+  @ParameterizedTest
+  @CsvSource({"pa$$word,pa$$$$word", "$(POD_NAME),$$(POD_NAME)", "uid=$name$,uid=$$name$$"})
+  void dollarsInSettingsAreEscaped(String value, String escaped) {
+    assertThat(plain(container(render(REQUIRED + ",settings.default\\.password=" + value))))
+        .contains("{name:QUORATE_DEFAULT_PASSWORD,value:" + escaped + "}");
+  }
+
+  @Test
+  void furtherVariablesCanNameOthers() {
+    String variable = ",extraEnv[0].name=QUORATE_NODE_NAME,extraEnv[0].value=$(POD_NAME)";
+    assertThat(plain(container(render(REQUIRED + variable))))
+        .contains("{name:QUORATE_NODE_NAME,value:$(POD_NAME)}");
+  }
+
+  @Test
+  void aPodStaysWhileAMajorityNeedsIt(@TempDir Path directory) throws IOException {
+    StopHook hook = new StopHook(directory);
+    hook.stopStatus = call -> call <= 100 ? 503 : 200;
+    hook.readyStatus = call -> call % 20 == 0 ? 200 : 503; // elections do not end the wait
+    assertThat(hook.run(render(REQUIRED))).hasSize(1 + 100);
+  }
+
+  /** The image of release 0.3.0 lacks the page. */
+  @ParameterizedTest
+  @ValueSource(ints = {200, 404})
+  void aPodThatIsNotNeededStopsAtOnce(int status, @TempDir Path directory) throws IOException {
+    StopHook hook = new StopHook(directory);
+    hook.stopStatus = call -> status;
+    assertThat(hook.run(render(REQUIRED))).hasSize(1);
+  }
+
+  @Test
+  void aPodStopsIfTheMajorityIsLostAlready(@TempDir Path directory) throws IOException {
+    StopHook hook = new StopHook(directory);
+    hook.readyStatus = call -> 503;
+    assertThat(hook.run(render(REQUIRED))).hasSize(1 + 30);
+  }
+
+  @Test
+  void aPodStopsIfItsReleaseIsDeleted(@TempDir Path directory) throws IOException {
+    StopHook hook = new StopHook(directory);
+    hook.service = "other-nodes";
+    assertThat(hook.run(render(REQUIRED))).hasSize(1 + 30);
+  }
+
+  @Test
+  void anOperatorCanEndTheWaitOfAPod(@TempDir Path directory) throws IOException {
+    Files.createFile(directory.resolve("stop"));
+    assertThat(new StopHook(directory).run(render(REQUIRED))).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1.27.0,30", "v1.33.5-gke.1,30", "v1.34.0-eks-1,5", "1.35.0,5"})
+  void theHookStandsInForMinReadySeconds(String version, String seconds, @TempDir Path directory)
+      throws IOException {
+    StopHook hook = new StopHook(directory);
+    hook.stopStatus = call -> 200;
+    assertThat(hook.run(render(REQUIRED, "--kube-version", version))).containsExactly(seconds);
+  }
+
+  @Test
+  void aPodMayWaitForAWeekUnlessItIsStuck() {
+    Map<String, JsonObject> manifests = render(REQUIRED);
+    String period = "terminationGracePeriodSeconds";
+    JsonObject pod = podTemplate(manifests).getAsJsonObject().getAsJsonObject("spec");
+    assertThat(pod.get(period).getAsLong()).isGreaterThan(Duration.ofDays(7).toSeconds());
+    assertThat(container(manifests).getAsJsonObject("livenessProbe").get(period).getAsLong())
+        .isEqualTo(60);
+  }
+
+  /** Runs the script of preStop against given health pages. Its pauses take no time. */
+  private static final class StopHook {
+
+    private final Path directory;
+
+    // The statuses by the number of the call, from 1.
+    IntUnaryOperator stopStatus = call -> call <= 200 ? 503 : 200;
+    IntUnaryOperator readyStatus = call -> 200;
+
+    /** The only name that resolves. */
+    String service = "quorate-nodes";
+
+    StopHook(Path directory) {
+      this.directory = directory;
+    }
+
+    /** Returns the seconds of each pause. */
+    List<String> run(Map<String, JsonObject> manifests) throws IOException {
+      HttpServer node = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+      serve(node, "/health/stop", stopStatus);
+      serve(node, "/health/ready", readyStatus);
+      String script =
+          container(manifests)
+              .getAsJsonObject("lifecycle")
+              .getAsJsonObject("preStop")
+              .getAsJsonObject("exec")
+              .getAsJsonArray("command")
+              .get(2)
+              .getAsString()
+              .replace("/tmp/stop", directory.resolve("stop").toString())
+              .replace("/opt/quorate", Repository.root().resolve("node/src/main/dist").toString())
+              .replace(":15692", ":" + node.getAddress().getPort());
+      String standIns =
+          "sleep() { echo \"$1\"; }; getent() { [ \"$2\" = %s ]; }%n".formatted(service);
+      node.start();
+      try {
+        return Command.of("bash", "-c", standIns + script).runSuccessfully().out().lines().toList();
+      } finally {
+        node.stop(0);
+      }
+    }
+
+    private static void serve(HttpServer node, String path, IntUnaryOperator status) {
+      AtomicInteger calls = new AtomicInteger();
+      node.createContext(
+          path,
+          exchange -> {
+            exchange.sendResponseHeaders(status.applyAsInt(calls.incrementAndGet()), -1);
+            exchange.close();
+          });
+    }
+  }
+
   @Test
   void theServiceAndTheIngressFollowThePortOfTheConsole() {
     assertThat(helm(REQUIRED + ",settings.api\\.port=8080").out())
@@ -418,8 +547,8 @@ class KubernetesIT {
   }
 
   /** The manifests by kind and name. */
-  private static Map<String, JsonObject> render(String values) {
-    Command.Result result = helm(values);
+  private static Map<String, JsonObject> render(String values, String... options) {
+    Command.Result result = helm(values, options);
     assertThat(result.exitCode()).as(result.output()).isZero();
     Map<String, JsonObject> manifests = new TreeMap<>();
     for (Object document : new Yaml().loadAll(result.out())) {
@@ -430,7 +559,9 @@ class KubernetesIT {
     return manifests;
   }
 
-  private static Command.Result helm(String values) {
-    return Command.of("helm", "template", "quorate", CHART.toString(), "--set", values).run();
+  private static Command.Result helm(String values, String... options) {
+    Stream<String> command =
+        Stream.of("helm", "template", "quorate", CHART.toString(), "--set", values);
+    return Command.of(Stream.concat(command, Stream.of(options)).toArray(String[]::new)).run();
   }
 }
