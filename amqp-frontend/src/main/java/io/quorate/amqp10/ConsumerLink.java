@@ -8,7 +8,6 @@ import io.quorate.amqp10.protocol.Flow;
 import io.quorate.amqp10.protocol.Symbol;
 import io.quorate.amqp10.protocol.Terminus;
 import io.quorate.frontend.core.AckBatch;
-import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.DropReason;
 import io.quorate.frontend.core.EventQueue;
 import io.quorate.frontend.core.FrontendContext;
@@ -47,7 +46,6 @@ final class ConsumerLink extends Link {
 
   private final FrontendContext context;
   private final EventQueue events;
-  private final int maxUnsettled;
   private final boolean isSettled;
   private final long maxMessageBytes;
 
@@ -90,7 +88,6 @@ final class ConsumerLink extends Link {
     super(session, attach);
     this.context = session.connection().context();
     this.events = session.events();
-    this.maxUnsettled = context.settings().get(AmqpSettings.UNLIMITED_PREFETCH);
     this.isSettled = attach.senderSettleMode() == Attach.SENDER_SETTLED;
     boolean isLimited = attach.maxMessageSize() > 0 && attach.maxMessageSize() < Integer.MAX_VALUE;
     this.maxMessageBytes = isLimited ? attach.maxMessageSize() : Long.MAX_VALUE;
@@ -210,7 +207,8 @@ final class ConsumerLink extends Link {
 
   /** Deliveries that the client has room for. */
   private long room() {
-    long room = Math.min(credit, maxUnsettled - session.outgoing().unacked().count());
+    long room =
+        Math.min(credit, subscription().maxUnacked(0) - session.outgoing().unacked().count());
     return session.outgoing().isBehind() ? 0 : Math.max(0, room);
   }
 

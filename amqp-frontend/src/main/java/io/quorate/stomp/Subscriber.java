@@ -1,6 +1,5 @@
 package io.quorate.stomp;
 
-import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.StreamOptions;
 import io.quorate.frontend.core.Subscription;
 import io.quorate.frontend.core.UnackedDeliveries;
@@ -66,10 +65,7 @@ final class Subscriber extends Subscription {
     this.isAutoAck = isAutoAck(frame);
     this.isCumulative = frame.header("ack", "auto").equals("client");
     this.prefetch = prefetch;
-    this.maxUnsettled =
-        prefetch > 0
-            ? prefetch
-            : connection.context().settings().get(AmqpSettings.UNLIMITED_PREFETCH);
+    this.maxUnsettled = maxUnacked(prefetch);
     for (String name : List.of(PRIORITY, ConsumerOptions.TIMEOUT_ARGUMENT)) {
       String value = frame.header(name);
       if (value != null) {

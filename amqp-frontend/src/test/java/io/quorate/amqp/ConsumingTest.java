@@ -158,6 +158,16 @@ class ConsumingTest extends ChannelFixture {
   }
 
   @Test
+  void a_consumer_without_prefetch_gets_more_than_any_prefetch_allows() throws Exception {
+    int scheduled = 66_000;
+    publishHere(scheduled);
+    consume(false);
+    for (int i = 0; i < scheduled; i++) {
+      assertThat(text(next())).isEqualTo(String.valueOf(i));
+    }
+  }
+
+  @Test
   void a_consumer_without_prefetch_holds_no_more_than_is_set() throws Exception {
     try (TestBroker narrow =
             new TestBroker(config -> config.with(AmqpSettings.UNLIMITED_PREFETCH, 50));

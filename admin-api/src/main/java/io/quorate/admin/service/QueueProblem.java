@@ -36,6 +36,11 @@ public final class QueueProblem {
       problems.add("The queue is paused, and delivers nothing." + waiting);
     } else if (stats.ready() > 0 && stats.consumers() == 0) {
       problems.add("No consumer reads the queue." + waiting);
+    } else if (stats.isAtUnackedLimit()) {
+      problems.add(
+          "Consumers get no more messages, since the shard has no memory for more unacknowledged"
+              + " ones: acknowledge messages, or give the nodes a larger heap."
+              + waiting);
     } else if (requeuesAll(stats)) {
       problems.add(
           "The consumers requeue what they get: %s are requeued, %s acknowledged.%s"

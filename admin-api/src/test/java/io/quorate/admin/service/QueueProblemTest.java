@@ -81,6 +81,19 @@ class QueueProblemTest {
   }
 
   @Test
+  void theMemoryOfTheShardStopsAConsumer() {
+    Traffic none = Traffic.NONE;
+    QueueStats stopped =
+        new QueueStats(
+            7, 90_000, 0, 0, 1, 0, 0, Dropped.NONE, none, none, none, 0, 99_000, false, null, true);
+
+    assertThat(of(stopped, ""))
+        .isEqualTo(
+            "Consumers get no more messages, since the shard has no memory for more unacknowledged"
+                + " ones: acknowledge messages, or give the nodes a larger heap. 7 messages wait.");
+  }
+
+  @Test
   void consumersReturnWhatTheyGet() {
     assertThat(of(551, 50, 1, 17, 0, 48, 300))
         .isEqualTo(

@@ -32,7 +32,7 @@ final class Consumer extends Subscription {
   private final ClientConsumer description;
 
   final boolean autoAck;
-  final int prefetch;
+  private final int maxUnacked;
   State state = State.STARTING;
   // deliveries that the broker counts as unacknowledged by this consumer
   int unacked;
@@ -46,19 +46,13 @@ final class Consumer extends Subscription {
 
   /**
    * @param description as the client has asked for it
-   * @param prefetch maximum unacknowledged deliveries
    */
-  Consumer(
-      Connection connection,
-      int channel,
-      ClientConsumer description,
-      QueueDefinition queue,
-      int prefetch) {
+  Consumer(Connection connection, int channel, ClientConsumer description, QueueDefinition queue) {
     super(connection, queue, channel, description);
     this.tag = description.tag();
     this.description = description;
     this.autoAck = description.autoAck();
-    this.prefetch = prefetch;
+    this.maxUnacked = maxUnacked(description.prefetch());
   }
 
   /** For administration. */
@@ -76,6 +70,6 @@ final class Consumer extends Subscription {
 
   /** Deliveries that its own prefetch allows, those in flight included. */
   long room() {
-    return autoAck ? Integer.MAX_VALUE : Math.max(0, prefetch - unacked);
+    return autoAck ? Integer.MAX_VALUE : Math.max(0, maxUnacked - unacked);
   }
 }

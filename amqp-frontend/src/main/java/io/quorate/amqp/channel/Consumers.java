@@ -7,7 +7,6 @@ import io.quorate.amqp.protocol.method.BasicCancelOk;
 import io.quorate.amqp.protocol.method.BasicConsume;
 import io.quorate.amqp.protocol.method.BasicConsumeOk;
 import io.quorate.frontend.core.AckSender;
-import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.DropReason;
 import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.core.ReplyQueues;
@@ -123,8 +122,7 @@ final class Consumers {
                 prefetch,
                 0,
                 method.arguments()),
-            queue,
-            prefetch == 0 ? context.settings().get(AmqpSettings.UNLIMITED_PREFETCH) : prefetch);
+            queue);
     if (queue.isStream()) {
       consumer.readStream(StreamOptions.of(method.arguments(), queue));
       requireOwnPrefetch(method, queue);

@@ -148,9 +148,10 @@ public final class AmqpSettings {
   public static final Setting<Integer> UNLIMITED_PREFETCH =
       GROUP.declare(
           "amqp.unlimited-prefetch",
-          ValueTypes.integer(1, 10_000_000, "messages"),
-          "65535",
-          "Maximum number of unacknowledged messages of a consumer whose prefetch is 0."
+          ValueTypes.integer(0, 10_000_000, "messages (0: none)"),
+          "0",
+          "Maximum number of unacknowledged messages of a consumer whose prefetch is 0. Without"
+              + " it, only the memory of the queue's leader limits such a consumer."
               + " Each such message takes about 200 bytes of memory, both on the consumer's node"
               + " and on the queue's leader.");
 

@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  */
 public class Subscription {
 
+  /** No leader counts the unacknowledged records of a stream, as it does those of a queue. */
+  private static final int MAX_UNACKED_OF_STREAM = 65_535;
+
   private final FrontendContext context;
   private final EventQueue events;
   private final OutputMemory memory;
@@ -114,6 +117,20 @@ public class Subscription {
 
   public final CreditWindow window() {
     return window;
+  }
+
+  /**
+   * How many unacknowledged messages the consumer may have. The leader of a queue bounds those of
+   * all its consumers together, and says when it stops one.
+   *
+   * @param prefetch 0 if the client sets no limit
+   */
+  public final int maxUnacked(int prefetch) {
+    int limit = prefetch > 0 ? prefetch : context.settings().get(AmqpSettings.UNLIMITED_PREFETCH);
+    if (limit > 0) {
+      return limit;
+    }
+    return queue.isStream() ? MAX_UNACKED_OF_STREAM : Integer.MAX_VALUE;
   }
 
   public final boolean isQueueDeleted() {

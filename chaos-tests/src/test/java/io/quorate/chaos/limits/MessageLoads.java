@@ -24,6 +24,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** The loads for the limits of publishers and consumers. */
 final class MessageLoads {
+
+  /** That a client of AMQP 0-9-1 can set. */
+  private static final int LARGEST_PREFETCH = 65_535;
+
   static final List<Load<?>> ALL =
       List.of(
           Load.of(
@@ -131,7 +135,7 @@ final class MessageLoads {
   /** Purges again and again while consumers take messages and ack none. */
   private static void purge(Cell<Amqp091Client> cell) throws IOException {
     int messages = cell.row.figure(0) / 100 * 98;
-    int consumers = 1 + cell.share(messages) / Row.defaultOf("amqp.unlimited-prefetch");
+    int consumers = 1 + cell.share(messages) / LARGEST_PREFETCH;
     Amqp091Client feeder = cell.assistant();
     bindQueues(feeder, 1, "purged", Map.of());
     cell.atOnce(
@@ -231,13 +235,12 @@ final class MessageLoads {
 
   private static void unacked(Cell<MessagingClient> cell) throws IOException {
     int messages =
-        cell.row.setting(cell.protocol.equals(MQTT_5) ? "mqtt.prefetch" : "amqp.unlimited-prefetch")
-            - 1;
+        (cell.protocol.equals(MQTT_5) ? cell.row.setting("mqtt.prefetch") : LARGEST_PREFETCH) - 1;
     ackNothing(cell, messages);
   }
 
   private static void unackedOfShard(Cell<TransactedClient> cell) throws IOException {
-    ackNothing(cell, Math.min(Row.defaultOf("amqp.unlimited-prefetch"), cell.share(mostUnacked())));
+    ackNothing(cell, Math.min(LARGEST_PREFETCH, cell.share(mostUnacked())));
   }
 
   /** Just below the limit. */

@@ -145,7 +145,8 @@ public final class QueueRequests {
         stats.getRequeued(),
         stats.getIdleMs(),
         stats.getRefusing(),
-        stats.hasDetails() ? details(stats) : null);
+        stats.hasDetails() ? details(stats) : null,
+        stats.getAtUnackedLimit());
   }
 
   private static QueueDetails details(StatsReply stats) {

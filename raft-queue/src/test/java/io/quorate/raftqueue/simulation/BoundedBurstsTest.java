@@ -110,6 +110,21 @@ class BoundedBurstsTest {
   }
 
   @Test
+  void aQueueSaysWhileTheLimitOfUnackedMessagesStopsItsConsumer() {
+    script.addAll(List.of("bounds unacked=16", "consume n1 c1 credit=0"));
+    publish(17, "");
+    script.add("grant c1 16");
+    assertThat(run("stats n1"))
+        .as("its own prefetch stops it")
+        .containsExactly("stats: 1 ready, 16 unacked, 1 consumers");
+    script.add("grant c1 1000");
+    assertThat(run("stats n1"))
+        .containsExactly("stats: 1 ready, 16 unacked, 1 consumers, stopped by memory");
+    script.add("ack c1 m0");
+    assertThat(run("stats n1")).containsExactly("stats: 0 ready, 16 unacked, 1 consumers");
+  }
+
+  @Test
   void atTheLimitOfUnackedMessagesOnlyGetsWithAutoAckGoOn() {
     script.add("bounds unacked=12");
     publish(14, "");

@@ -560,8 +560,12 @@ final class ShardScript {
   // ---- descriptions
 
   private static String describe(QueueStats stats) {
-    return "%d ready, %d unacked, %d consumers"
-        .formatted(stats.ready(), stats.unacked(), stats.consumers());
+    return "%d ready, %d unacked, %d consumers%s"
+        .formatted(
+            stats.ready(),
+            stats.unacked(),
+            stats.consumers(),
+            stats.isAtUnackedLimit() ? ", stopped by memory" : "");
   }
 
   private void showAcks() {

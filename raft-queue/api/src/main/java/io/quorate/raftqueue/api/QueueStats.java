@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param idleMs for how long a consumer with messages has acknowledged none
  * @param refusing whether a limit refuses further messages
  * @param details null in the reply to a change, in totals, and from a leader of release 0.1.0
+ * @param isAtUnackedLimit whether messages wait because the shard has no memory for more
+ *     unacknowledged ones. False from a leader of release 0.3.0
  */
 public record QueueStats(
     long ready,
@@ -33,7 +35,44 @@ public record QueueStats(
     double requeued,
     long idleMs,
     boolean refusing,
-    @Nullable QueueDetails details) {
+    @Nullable QueueDetails details,
+    boolean isAtUnackedLimit) {
+
+  /** Of a queue that stops no consumer. */
+  public QueueStats(
+      long ready,
+      long unacked,
+      long delayed,
+      long deadLetters,
+      int consumers,
+      long bytes,
+      long received,
+      Dropped dropped,
+      Traffic published,
+      Traffic delivered,
+      Traffic acked,
+      double requeued,
+      long idleMs,
+      boolean refusing,
+      @Nullable QueueDetails details) {
+    this(
+        ready,
+        unacked,
+        delayed,
+        deadLetters,
+        consumers,
+        bytes,
+        received,
+        dropped,
+        published,
+        delivered,
+        acked,
+        requeued,
+        idleMs,
+        refusing,
+        details,
+        false);
+  }
 
   /** Without traffic. */
   public QueueStats(

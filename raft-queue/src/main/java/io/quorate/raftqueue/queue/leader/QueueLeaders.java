@@ -84,7 +84,11 @@ final class QueueLeaders {
     this.peeks = new Peeks(context);
     this.costs = new CostMeter(context);
     this.turns = new DeliveryTurns(context, this);
-    this.unackedLimit = new UnackedLimit(() -> context.bounds().unacked(), this::touchIfAwake);
+    this.unackedLimit =
+        new UnackedLimit(
+            () -> context.bounds().unacked(),
+            this::touchIfAwake,
+            new StoppedConsumersLog(context)::onStopped);
     this.beganNanos = context.nanoTime();
     context.state().outboxes().forEach(outbox -> outbox(outbox.id()));
   }

@@ -170,7 +170,8 @@ final class QueueStatistics implements QueueLeader.Statistics {
             .setDelivered(toMessage(delivered))
             .setAcked(toMessage(acked))
             .setRequeued(requeued.perSecond(context.nanoTime()))
-            .setIdleMs(idleMs());
+            .setIdleMs(idleMs())
+            .setAtUnackedLimit(isAtUnackedLimit());
     QueueState state = queue.state();
     if (state != null) {
       stats
@@ -253,6 +254,11 @@ final class QueueStatistics implements QueueLeader.Statistics {
   private long idleMs() {
     long now = context.nanoTime();
     return (now - queue.consumers().idleSinceNanos(now)) / 1_000_000;
+  }
+
+  private boolean isAtUnackedLimit() {
+    return queue.readyCount() > 0
+        && queue.leaders.unackedLimit.stopsAny(queue.id(), queue.consumers().allActive());
   }
 
   /** Whether a limit has no room for a message of the usual size. */

@@ -16,10 +16,15 @@ final class UnackedLimit {
 
   private final LongSupplier limit;
   private final LongConsumer touch;
+  private final LongConsumer onStopped;
   private final Set<Long> waitingQueues = new LinkedHashSet<>();
   private long count;
 
-  UnackedLimit(LongSupplier limit, LongConsumer touch) {
+  /**
+   * @param onStopped receives a queue whose consumers begin to wait
+   */
+  UnackedLimit(LongSupplier limit, LongConsumer touch, LongConsumer onStopped) {
+    this.onStopped = onStopped;
     this.limit = limit;
     this.touch = touch;
   }
@@ -29,12 +34,30 @@ final class UnackedLimit {
     if (!isReachedBy(consumer)) {
       return true;
     }
-    waitingQueues.add(consumer.queueId());
+    if (waitingQueues.add(consumer.queueId())) {
+      onStopped.accept(consumer.queueId());
+    }
     return false;
   }
 
+  /** Whether a consumer of a queue waits for room, although its prefetch allows more. */
+  boolean stopsAny(long queueId, Iterable<Consumer> consumers) {
+    if (waitingQueues.contains(queueId)) {
+      for (Consumer consumer : consumers) {
+        if (isSubject(consumer) && consumer.credit > 0) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private static boolean isSubject(Consumer consumer) {
+    return consumer.unacked >= ALWAYS_ALLOWED && !consumer.autoAck();
+  }
+
   boolean isReachedBy(Consumer consumer) {
-    return consumer.unacked >= ALWAYS_ALLOWED && count >= limit.getAsLong() && !consumer.autoAck();
+    return isSubject(consumer) && count >= limit.getAsLong();
   }
 
   void onAdded() {

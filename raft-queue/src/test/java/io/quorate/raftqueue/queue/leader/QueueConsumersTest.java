@@ -19,7 +19,7 @@ class QueueConsumersTest {
           1,
           Session.getDefaultInstance(),
           message -> {},
-          new UnackedLimit(() -> 1, id -> {}));
+          new UnackedLimit(() -> 1, id -> {}, id -> {}));
 
   @Test
   void itKeepsTheOrderAndFindsEachCredit() {
