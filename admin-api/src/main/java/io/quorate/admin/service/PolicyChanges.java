@@ -29,11 +29,7 @@ public final class PolicyChanges {
 
   /** Looks in this node's copy of the catalog. */
   public @Nullable PolicyDefinition find(String vhost, String name, boolean isOperator) {
-    return broker.catalog().policies().stream()
-        .filter(one -> one.operator() == isOperator)
-        .filter(one -> one.vhost().equals(vhost) && one.name().equals(name))
-        .findFirst()
-        .orElse(null);
+    return broker.catalog().policyNamed(vhost, name, isOperator);
   }
 
   public CompletableFuture<?> put(UserDefinition user, PolicyDefinition policy, boolean isPlan) {

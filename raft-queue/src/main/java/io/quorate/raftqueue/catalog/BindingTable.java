@@ -9,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /**
  * The bindings of one virtual host, by source and by destination. Deleting a queue costs as much as
@@ -19,13 +20,17 @@ final class BindingTable {
   /** Of a binding without its routing key and arguments, with its places in maps. */
   private static final long BINDING_BYTES = 300;
 
-  private long memory;
+  private final LongConsumer onMemory;
   private final Map<ExchangeNode, Set<Binding>> bySource = new LinkedHashMap<>();
   private final Map<Destination, Set<Binding>> byDestination = new LinkedHashMap<>();
 
   private final Consumer<Binding> onRemoved;
 
-  BindingTable(Consumer<Binding> onRemoved) {
+  /**
+   * @param onMemory learns by about how many bytes the memory of the bindings changes
+   */
+  BindingTable(Consumer<Binding> onRemoved, LongConsumer onMemory) {
+    this.onMemory = onMemory;
     this.onRemoved = onRemoved;
   }
 
@@ -37,7 +42,7 @@ final class BindingTable {
     byDestination
         .computeIfAbsent(binding.destination(), key -> new LinkedHashSet<>(2))
         .add(binding);
-    memory += memory(binding);
+    onMemory.accept(memory(binding));
     binding.source().bind(binding.routingKey(), binding.arguments(), binding.destination());
     return true;
   }
@@ -54,7 +59,7 @@ final class BindingTable {
   }
 
   private void forget(Binding binding) {
-    memory -= memory(binding);
+    onMemory.accept(-memory(binding));
     onRemoved.accept(binding);
   }
 
@@ -62,11 +67,6 @@ final class BindingTable {
     return BINDING_BYTES
         + TableValues.memory(binding.routingKey())
         + TableValues.memory(binding.arguments().table());
-  }
-
-  /** About how much memory the bindings take, in bytes. */
-  long memory() {
-    return memory;
   }
 
   boolean has(Binding binding) {

@@ -33,6 +33,7 @@ import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import io.quorate.raftqueue.catalog.routing.QueueDestination;
 import io.quorate.raftqueue.catalog.routing.RoutingTable;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -55,6 +56,7 @@ final class CatalogState {
 
   // Concurrent, since vhosts and users are looked up without a lock.
   private final Map<String, Vhost> vhosts = new ConcurrentHashMap<>();
+  private final Map<String, VhostDefinition> vhostsWithQuota = new ConcurrentHashMap<>();
   private final Map<String, UserDefinition> users = new ConcurrentHashMap<>();
   private final Map<Integer, Long> incarnations = new TreeMap<>();
   private final QueueTable queues = new QueueTable();
@@ -73,10 +75,11 @@ final class CatalogState {
   private long appliedIndex = -1;
   private long lastQueueId;
 
+  /** The sum of {@link Vhost#memory}, which each change is checked against. */
+  private long memory;
+
   CatalogState() {
-    vhosts.put(
-        ROOT_VHOST,
-        new Vhost(new VhostDefinition(ROOT_VHOST, Map.of()), membership.level(), changes));
+    addVhost(new VhostDefinition(ROOT_VHOST, Map.of()));
   }
 
   /**
@@ -89,7 +92,7 @@ final class CatalogState {
     lastQueueId = snapshot.lastQueueId();
     accessVersion = snapshot.accessVersion();
     membership = snapshot.membership();
-    snapshot.vhosts().forEach(v -> vhosts.put(v.name(), new Vhost(v, membership.level(), changes)));
+    snapshot.vhosts().forEach(this::addVhost);
     for (ExchangeDefinition exchange : snapshot.exchanges()) {
       requireVhost(exchange.vhost())
           .routes()
@@ -150,8 +153,7 @@ final class CatalogState {
     } else if (change instanceof PutPolicy c) {
       return inVhost(c.policy().vhost(), v -> putPolicy(c.policy(), verdict));
     } else if (change instanceof DeletePolicy c) {
-      setPolicies(
-          c.vhost(), policies.replacedBy(policies.without(c.vhost(), c.name(), c.operator())));
+      setPolicies(c.vhost(), policies.without(c.vhost(), c.name(), c.operator()));
       return CommandResult.DONE;
     } else if (change instanceof CatalogChange.PutParameter c) {
       String vhost = c.parameter().vhost();
@@ -192,16 +194,18 @@ final class CatalogState {
     CommandResult result = ExchangeCommands.declare(vhost, exchange, id, verdict, changes);
     ExchangeNode declared = vhost.routes().exchange(exchange.name());
     if (declared != null) {
-      declared.setPolicyAlternate(policies.alternateExchange(declared.definition()));
+      setAlternate(declared);
     }
     return result;
   }
 
   /** The alternate exchanges that policies name. */
   private void setAlternates(Vhost vhost) {
-    for (ExchangeNode exchange : vhost.routes().exchanges()) {
-      exchange.setPolicyAlternate(policies.alternateExchange(exchange.definition()));
-    }
+    vhost.routes().exchanges().forEach(this::setAlternate);
+  }
+
+  private void setAlternate(ExchangeNode exchange) {
+    exchange.setPolicyAlternate(policies.alternateExchange(exchange.definition()));
   }
 
   private CommandResult declareQueue(Vhost vhost, DeclareQueue command, Verdict verdict) {
@@ -331,10 +335,17 @@ final class CatalogState {
   private void setPolicies(String ofVhost, Policies changed) {
     Vhost vhost = vhosts.get(ofVhost);
     // Leaders look at their queues when they see another object, and scripts repeat policies.
-    if (vhost != null && !changed.definitions().equals(policies.definitions())) {
+    if (vhost != null && changed != policies) {
       changes.notePolicies(policies, changed);
+      List<PolicyPattern> reach = changed.reachOfAlternates(policies);
       policies = changed;
-      setAlternates(vhost);
+      for (PolicyPattern pattern : reach) {
+        for (ExchangeNode exchange : vhost.routes().exchanges()) {
+          if (pattern.mayMatch(exchange.name())) {
+            setAlternate(exchange);
+          }
+        }
+      }
     }
     changes.add();
   }
@@ -366,13 +377,29 @@ final class CatalogState {
     VhostDefinition changed = definition.withId(id).withRevision(accessVersion + 1);
     changes.note(existing == null ? null : existing.definition(), changed);
     if (existing == null) {
-      vhosts.put(changed.name(), new Vhost(changed, membership.level(), changes));
+      addVhost(changed);
       requireVhost(changed.name()).noteContents(true);
     } else {
       existing.setDefinition(changed);
+      indexQuota(changed);
     }
     onAccessChanged(true);
     return CommandResult.DONE;
+  }
+
+  private void addVhost(VhostDefinition definition) {
+    vhosts.put(
+        definition.name(),
+        new Vhost(definition, membership.level(), changes, bytes -> memory += bytes));
+    indexQuota(definition);
+  }
+
+  private void indexQuota(VhostDefinition vhost) {
+    if (vhost.limits().containsKey(VhostDefinition.MAX_BYTES)) {
+      vhostsWithQuota.put(vhost.name(), vhost);
+    } else {
+      vhostsWithQuota.remove(vhost.name());
+    }
   }
 
   private CommandResult deleteVhost(String name) {
@@ -386,12 +413,12 @@ final class CatalogState {
     deleteQueues(vhost.routes().queues());
     vhost.noteContents(false);
     vhosts.remove(name);
+    vhostsWithQuota.remove(name);
+    memory -= vhost.memory();
     parameters.deleteVhost(name, changes);
-    List<PolicyDefinition> others = new ArrayList<>(policies.definitions());
-    if (others.removeIf(one -> one.vhost().equals(name))) {
-      Policies left = policies.replacedBy(others);
-      changes.notePolicies(policies, left);
-      policies = left;
+    for (PolicyDefinition policy : policies.ofVhost(name)) {
+      policies = policies.without(name, policy.name(), policy.operator());
+      changes.note(policy, null);
     }
     for (UserDefinition user : users.values()) {
       if (user.vhosts().contains(name)) {
@@ -489,9 +516,12 @@ final class CatalogState {
 
   /** About how much memory the exchanges, queues and bindings take, in bytes. */
   long memory() {
-    return vhosts.values().stream()
-        .mapToLong(vhost -> vhost.routes().memory() + vhost.bindings().memory())
-        .sum();
+    return memory;
+  }
+
+  /** Also for readers without a lock. */
+  Collection<VhostDefinition> vhostsWithQuota() {
+    return vhostsWithQuota.values();
   }
 
   Map<String, Vhost> vhosts() {

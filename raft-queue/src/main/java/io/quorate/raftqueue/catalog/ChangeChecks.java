@@ -96,6 +96,7 @@ final class ChangeChecks {
   List<Effect> check(List<? extends CatalogChange> changes) {
     CatalogState copy = new CatalogState(catalog.read(CatalogSnapshot::of));
     List<Effect> effects = new ArrayList<>(changes.size());
+    PolicyTies ties = new PolicyTies(copy, changes.size());
     for (CatalogChange change : changes) {
       long before = copy.changes().count();
       long memory = copy.memory();
@@ -103,7 +104,8 @@ final class ChangeChecks {
       effects.add(
           new Effect(
               copy.changes().count() > before,
-              memory > maxBytes(change) && copy.memory() > memory ? full(memory) : refusal));
+              memory > maxBytes(change) && copy.memory() > memory ? full(memory) : refusal,
+              ties.of(change)));
     }
     return effects;
   }

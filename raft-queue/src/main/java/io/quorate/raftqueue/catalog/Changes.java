@@ -1,12 +1,9 @@
 package io.quorate.raftqueue.catalog;
 
 import io.quorate.raftqueue.api.BrokerObserver.Change;
-import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Counts the changes of the catalog and collects the deleted and the redefined queues. */
@@ -35,20 +32,8 @@ final class Changes {
 
   void notePolicies(Policies before, Policies after) {
     if (isCollecting()) {
-      Map<List<Object>, PolicyDefinition> gone = new LinkedHashMap<>();
-      before.definitions().forEach(policy -> gone.put(key(policy), policy));
-      for (PolicyDefinition policy : after.definitions()) {
-        PolicyDefinition earlier = gone.remove(key(policy));
-        if (!policy.equals(earlier)) {
-          note(earlier, policy);
-        }
-      }
-      gone.values().forEach(policy -> note(policy, null));
+      after.forEachChange(before, this::note);
     }
-  }
-
-  private static List<Object> key(PolicyDefinition policy) {
-    return List.of(policy.vhost(), policy.name(), policy.operator());
   }
 
   void add() {

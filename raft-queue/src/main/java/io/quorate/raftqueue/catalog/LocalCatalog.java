@@ -330,6 +330,16 @@ public final class LocalCatalog implements Catalog {
   }
 
   @Override
+  public @Nullable PolicyDefinition policyNamed(String vhost, String name, boolean operator) {
+    return state.policies().named(vhost, name, operator);
+  }
+
+  /** The keys of the settings of all policies. Its cost does not depend on their number. */
+  public List<String> policyKeys() {
+    return state.policies().keys();
+  }
+
+  @Override
   public List<QueueDefinition> queuesOf(PolicyDefinition policy) {
     Policies alone = Policies.of(List.of(policy));
     return queues(policy.vhost()).stream()
@@ -459,6 +469,11 @@ public final class LocalCatalog implements Catalog {
         .map(Vhost::definition)
         .sorted(Comparator.comparing(VhostDefinition::name))
         .toList();
+  }
+
+  /** The virtual hosts that have {@link VhostDefinition#MAX_BYTES}, in no order. */
+  public List<VhostDefinition> vhostsWithQuota() {
+    return List.copyOf(state.vhostsWithQuota());
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.catalog;
 
+import io.quorate.raftqueue.api.Catalog.Tie;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.PolicyDefinition;
@@ -8,26 +9,50 @@ import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueType;
 import io.quorate.raftqueue.api.TransitQueue;
-import io.quorate.raftqueue.api.pattern.BoundedPattern;
+import io.quorate.raftqueue.catalog.PolicyIndex.Match;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The policies of all virtual hosts, and the settings of queues that follow from them. Immutable:
- * patterns are matched without a lock.
+ * patterns are matched without a lock. A change of one policy takes logarithmic time.
  */
 final class Policies {
 
-  private record Policy(PolicyDefinition definition, PolicyPattern pattern) {}
+  /** A name or a prefix among the policies, or among the operator policies, of a virtual host. */
+  record Key(String vhost, boolean operator, String text) {
+    static final Comparator<Key> ORDER =
+        Comparator.comparing(Key::vhost).thenComparing(Key::operator).thenComparing(Key::text);
+
+    static Key of(PolicyDefinition policy) {
+      return new Key(policy.vhost(), policy.operator(), policy.name());
+    }
+  }
+
+  /**
+   * @param number rises with each policy that is set. Of those with the same priority and name, the
+   *     one that was set last is listed last, also in snapshots, which replicas compare
+   */
+  record Policy(PolicyDefinition definition, PolicyPattern pattern, long number) {
+    static final Comparator<Policy> ORDER =
+        Comparator.comparing(Policy::definition, PolicyDefinition.ORDER)
+            .thenComparingLong(Policy::number);
+  }
+
+  /** Many virtual hosts have the same pattern, and its program can be large. */
+  private record SharedPattern(PolicyPattern pattern, int users) {}
+
+  private record KeyCount(String key, int policies) {}
 
   private static final String EXCHANGES = "exchanges";
 
@@ -35,116 +60,234 @@ final class Policies {
   static final Set<String> TARGETS =
       Set.of("all", "queues", "classic_queues", "quorum_queues", "streams", EXCHANGES);
 
-  static final Policies NONE = new Policies(List.of());
+  static final Policies NONE =
+      new Policies(
+          new SortedTree<>(Key.ORDER),
+          new SortedTree<>(Policy.ORDER),
+          PolicyIndex.EMPTY,
+          new SortedTree<>(String::compareTo),
+          new SortedTree<>(String::compareTo),
+          0);
 
-  /** In the order in which they are tried. */
-  private final List<Policy> policies;
+  private final SortedTree<Key, Policy> byName;
+  private final SortedTree<Policy, Policy> inOrder;
+  private final PolicyIndex index;
+  private final SortedTree<String, SharedPattern> patterns;
+  private final SortedTree<String, KeyCount> keyCounts;
+  private final long lastNumber;
 
-  private Policies(List<Policy> policies) {
-    this.policies = policies;
+  private Policies(
+      SortedTree<Key, Policy> byName,
+      SortedTree<Policy, Policy> inOrder,
+      PolicyIndex index,
+      SortedTree<String, SharedPattern> patterns,
+      SortedTree<String, KeyCount> keyCounts,
+      long lastNumber) {
+    this.byName = byName;
+    this.inOrder = inOrder;
+    this.index = index;
+    this.patterns = patterns;
+    this.keyCounts = keyCounts;
+    this.lastNumber = lastNumber;
   }
 
   static Policies of(List<PolicyDefinition> definitions) {
-    return NONE.replacedBy(definitions);
-  }
-
-  /** Compiles only the patterns that are new. */
-  Policies replacedBy(List<PolicyDefinition> definitions) {
-    Map<String, PolicyPattern> compiled = new HashMap<>();
-    policies.forEach(policy -> compiled.put(policy.definition().pattern(), policy.pattern()));
-    List<Policy> next = new ArrayList<>();
+    Policies policies = NONE;
     for (PolicyDefinition definition : definitions) {
-      next.add(
-          new Policy(
-              definition, compiled.computeIfAbsent(definition.pattern(), PolicyPattern::of)));
+      policies = policies.with(definition);
     }
-    next.sort(Comparator.comparing(Policy::definition, PolicyDefinition.ORDER));
-    return new Policies(next);
+    return policies;
   }
 
   /** In the order in which they are tried. */
   List<PolicyDefinition> definitions() {
-    return policies.stream().map(Policy::definition).toList();
+    List<PolicyDefinition> definitions = new ArrayList<>(inOrder.size());
+    inOrder.visit(null, policy -> definitions.add(policy.definition()));
+    return Collections.unmodifiableList(definitions);
   }
 
-  Policies with(PolicyDefinition policy) {
-    List<PolicyDefinition> changed = without(policy.vhost(), policy.name(), policy.operator());
-    changed.add(policy);
-    return replacedBy(changed);
+  @Nullable PolicyDefinition named(String vhost, String name, boolean operator) {
+    return definitionOf(byName.get(new Key(vhost, operator, name)));
   }
 
-  /** The other policies, as a new list. */
-  List<PolicyDefinition> without(String vhost, String name, boolean operator) {
-    List<PolicyDefinition> others = new ArrayList<>(definitions());
-    others.removeIf(
-        policy ->
-            policy.vhost().equals(vhost)
-                && policy.name().equals(name)
-                && policy.operator() == operator);
-    return others;
+  private static @Nullable PolicyDefinition definitionOf(@Nullable Policy policy) {
+    return policy == null ? null : policy.definition();
+  }
+
+  /** The keys of the settings of all policies. */
+  List<String> keys() {
+    List<String> keys = new ArrayList<>();
+    keyCounts.visit(null, count -> keys.add(count.key()));
+    return keys;
+  }
+
+  // ---- changes
+
+  /** Returns this object if {@link #definitions} stays the same. */
+  Policies with(PolicyDefinition definition) {
+    SharedPattern known = patterns.get(definition.pattern());
+    PolicyPattern pattern =
+        known == null ? PolicyPattern.of(definition.pattern()) : known.pattern();
+    Policy policy = new Policy(definition, pattern, lastNumber + 1);
+    return definition.equals(definitionOf(inOrder.floor(policy)))
+        ? this
+        : without(definition.vhost(), definition.name(), definition.operator())
+            .change(policy, true);
+  }
+
+  /** Returns this object if there is no such policy. */
+  Policies without(String vhost, String name, boolean operator) {
+    Policy policy = byName.get(new Key(vhost, operator, name));
+    return policy == null ? this : change(policy, false);
+  }
+
+  /** The policies of a virtual host, in the order in which they are tried. */
+  List<PolicyDefinition> ofVhost(String vhost) {
+    List<Policy> own = new ArrayList<>();
+    byName.visit(
+        new Key(vhost, false, ""),
+        policy -> policy.definition().vhost().equals(vhost) && own.add(policy));
+    return own.stream().sorted(Policy.ORDER).map(Policy::definition).toList();
+  }
+
+  private Policies change(Policy policy, boolean isAdded) {
+    PolicyDefinition definition = policy.definition();
+    int step = isAdded ? 1 : -1;
+    SortedTree<String, KeyCount> counts = keyCounts;
+    for (String key : definition.settings().keySet()) {
+      KeyCount before = counts.get(key);
+      int count = (before == null ? 0 : before.policies()) + step;
+      counts = counts.with(key, count == 0 ? null : new KeyCount(key, count));
+    }
+    SharedPattern shared = patterns.get(definition.pattern());
+    int users = (shared == null ? 0 : shared.users()) + step;
+    return new Policies(
+        byName.with(Key.of(definition), isAdded ? policy : null),
+        inOrder.with(policy, isAdded ? policy : null),
+        isAdded ? index.with(policy) : index.without(policy),
+        patterns.with(
+            definition.pattern(), users == 0 ? null : new SharedPattern(policy.pattern(), users)),
+        counts,
+        Math.max(lastNumber, policy.number()));
+  }
+
+  /** Passes the earlier and the present definition of each policy that differs. */
+  void forEachChange(
+      Policies earlier, BiConsumer<@Nullable PolicyDefinition, @Nullable PolicyDefinition> action) {
+    byName.forEachDifference(
+        earlier.byName,
+        (before, now) -> {
+          if (!Objects.equals(definitionOf(before), definitionOf(now))) {
+            action.accept(definitionOf(before), definitionOf(now));
+          }
+        });
+  }
+
+  /** The policies that only these or only earlier policies have. */
+  private List<Policy> difference(Policies earlier) {
+    List<Policy> changed = new ArrayList<>();
+    byName.forEachDifference(
+        earlier.byName,
+        (before, now) -> {
+          if (!Objects.equals(definitionOf(before), definitionOf(now))) {
+            Stream.of(now, before).filter(Objects::nonNull).forEach(changed::add);
+          }
+        });
+    return changed;
   }
 
   /** The names of the queues that may have another policy than under earlier policies. */
   List<NameRange> reachOfChange(Policies earlier) {
-    Set<PolicyDefinition> now = new HashSet<>(definitions());
-    Set<PolicyDefinition> before = new HashSet<>(earlier.definitions());
-    return Stream.concat(policies.stream(), earlier.policies.stream())
-        .filter(policy -> now.contains(policy.definition()) != before.contains(policy.definition()))
+    return difference(earlier).stream()
         .map(policy -> new NameRange(policy.definition().vhost(), policy.pattern().prefix))
         .distinct()
         .toList();
+  }
+
+  /** The patterns of which an exchange must match one to get another {@link #alternateExchange}. */
+  List<PolicyPattern> reachOfAlternates(Policies earlier) {
+    return namesAlternates() || earlier.namesAlternates()
+        ? difference(earlier).stream()
+            .filter(
+                policy -> !policy.definition().operator() && isForExchanges(policy.definition()))
+            .map(Policy::pattern)
+            .toList()
+        : List.of();
+  }
+
+  private boolean namesAlternates() {
+    return keyCounts.get(ExchangeNode.ALTERNATE) != null;
   }
 
   // ---- the settings of a queue
 
   /** The policy that a queue has, or null. The broker's own queues have none. */
   @Nullable PolicyDefinition find(QueueDefinition queue, boolean operator) {
-    if (policies.isEmpty()
-        || queue.isInternal()
-        || TransitQueue.source(queue.arguments()) != null) {
-      return null;
-    }
-    QueueType type = QueueType.of(queue.arguments());
-    List<String> targets = List.of("all", "queues", type.policyTarget());
-    return find(
-        queue.vhost(),
-        queue.declaredName(),
-        operator,
-        policy -> targets.contains(policy.appliesTo()) && policy.fits(type));
+    return winner(matches(queue, operator, 1));
   }
 
   /** The policy that an exchange has, or null. */
   @Nullable PolicyDefinition find(ExchangeDefinition exchange) {
-    return find(
-        exchange.vhost(),
-        exchange.name(),
-        false,
-        one -> List.of("all", EXCHANGES).contains(one.appliesTo()));
+    return winner(matches(exchange, 1));
   }
 
   /** The alternate exchange that the policy of an exchange names, or null. */
   @Nullable String alternateExchange(ExchangeDefinition exchange) {
-    PolicyDefinition policy = find(exchange);
+    PolicyDefinition policy = namesAlternates() ? find(exchange) : null;
     return policy != null && policy.settings().get(ExchangeNode.ALTERNATE) instanceof String name
         ? name
         : null;
   }
 
-  private @Nullable PolicyDefinition find(
-      String vhost, String name, boolean operator, Predicate<PolicyDefinition> canApply) {
-    for (Policy policy : policies) {
-      PolicyDefinition definition = policy.definition();
-      if (definition.operator() == operator
-          && definition.vhost().equals(vhost)
-          && canApply.test(definition)) {
-        BoundedPattern.Result result = policy.pattern().search(name);
-        if (result != BoundedPattern.Result.NOT_FOUND) {
-          // If it is undecided, this policy and any lower one could drop messages by mistake.
-          return result == BoundedPattern.Result.FOUND ? definition : null;
-        }
-      }
+  /** Of its policy and of its operator policy. */
+  List<Tie> ties(QueueDefinition queue) {
+    return Stream.concat(tie(matches(queue, false, 2)), tie(matches(queue, true, 2))).toList();
+  }
+
+  List<Tie> ties(ExchangeDefinition exchange) {
+    return tie(matches(exchange, 2)).toList();
+  }
+
+  /** How many patterns a name is searched with at most. */
+  int candidates(String vhost, String name) {
+    return index.candidates(new Key(vhost, false, name))
+        + index.candidates(new Key(vhost, true, name));
+  }
+
+  private List<Match> matches(QueueDefinition queue, boolean operator, int max) {
+    if (byName.size() == 0
+        || queue.isInternal()
+        || TransitQueue.source(queue.arguments()) != null) {
+      return List.of();
     }
-    return null;
+    QueueType type = QueueType.of(queue.arguments());
+    List<String> targets = List.of("all", "queues", type.policyTarget());
+    return index.matches(
+        new Key(queue.vhost(), operator, queue.declaredName()),
+        policy -> targets.contains(policy.appliesTo()) && policy.fits(type),
+        max);
+  }
+
+  private List<Match> matches(ExchangeDefinition exchange, int max) {
+    return index.matches(
+        new Key(exchange.vhost(), false, exchange.name()), Policies::isForExchanges, max);
+  }
+
+  private static boolean isForExchanges(PolicyDefinition policy) {
+    return policy.appliesTo().equals("all") || policy.appliesTo().equals(EXCHANGES);
+  }
+
+  /** If the first is undecided, this policy and any lower one could drop messages by mistake. */
+  private static @Nullable PolicyDefinition winner(List<Match> matches) {
+    return !matches.isEmpty() && matches.get(0).isFound() ? matches.get(0).policy() : null;
+  }
+
+  private static Stream<Tie> tie(List<Match> two) {
+    return two.size() == 2
+            && two.stream().allMatch(Match::isFound)
+            && two.get(0).policy().priority() == two.get(1).policy().priority()
+        ? Stream.of(new Tie(two.get(0).policy(), two.get(1).policy()))
+        : Stream.empty();
   }
 
   QueueSettings settings(QueueDefinition queue) {

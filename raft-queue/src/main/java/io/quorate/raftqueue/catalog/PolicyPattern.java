@@ -59,6 +59,11 @@ final class PolicyPattern {
     return search.apply(name);
   }
 
+  /** Whether it is found in a name, or is undecided. */
+  boolean mayMatch(String name) {
+    return name.startsWith(prefix) && search(name) != Result.NOT_FOUND;
+  }
+
   private static PolicyPattern compile(String text) {
     Matcher start = LITERAL_START.matcher(text);
     String prefix =

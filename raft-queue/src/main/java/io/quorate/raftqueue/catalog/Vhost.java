@@ -17,6 +17,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,10 +49,16 @@ final class Vhost {
 
   private final Changes changes;
   private volatile VhostDefinition definition;
-  private final RoutingTable routes = new RoutingTable();
-  private final BindingTable bindings = new BindingTable(this::onUnbound);
+  private final RoutingTable routes = new RoutingTable(this::addMemory);
+  private final BindingTable bindings = new BindingTable(this::onUnbound, this::addMemory);
+  private final LongConsumer onMemory;
+  private long memory;
 
-  Vhost(VhostDefinition definition, int level, Changes changes) {
+  /**
+   * @param onMemory learns by how many bytes {@link #memory} changes
+   */
+  Vhost(VhostDefinition definition, int level, Changes changes, LongConsumer onMemory) {
+    this.onMemory = onMemory;
     this.changes = changes;
     this.definition = definition;
     PREDECLARED.forEach(
@@ -76,6 +83,16 @@ final class Vhost {
 
   static boolean isPredeclared(String exchange) {
     return PREDECLARED.containsKey(exchange) || OF_LEVEL_2.contains(exchange);
+  }
+
+  /** About how much memory its exchanges, queues and bindings take, in bytes. */
+  long memory() {
+    return memory;
+  }
+
+  private void addMemory(long bytes) {
+    memory += bytes;
+    onMemory.accept(bytes);
   }
 
   private void onUnbound(Binding binding) {

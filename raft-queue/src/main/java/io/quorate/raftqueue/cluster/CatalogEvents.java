@@ -105,7 +105,7 @@ final class CatalogEvents implements CatalogReplica.Callbacks {
 
   /** Idle leaders have to count a virtual host that has got a quota, for the other shards. */
   void onAccessChanged() {
-    if (member.usage.vhostBytes().setQuotas(member.catalog.vhosts())) {
+    if (member.usage.vhostBytes().setQuotas(member.catalog.vhostsWithQuota())) {
       member.replicas.forEach(ShardReplica::wake);
     }
   }

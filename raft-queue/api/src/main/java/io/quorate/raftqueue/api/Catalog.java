@@ -92,6 +92,15 @@ public interface Catalog extends QueuePlaces {
   /** The policies of all virtual hosts, in the order in which they are tried. */
   List<PolicyDefinition> policies();
 
+  /** The policy or the operator policy with a name; null without one. */
+  default @Nullable PolicyDefinition policyNamed(String vhost, String name, boolean operator) {
+    return policies().stream()
+        .filter(one -> one.operator() == operator)
+        .filter(one -> one.vhost().equals(vhost) && one.name().equals(name))
+        .findFirst()
+        .orElse(null);
+  }
+
   /** The queues whose names match a policy, whether the catalog has the policy or not. */
   List<QueueDefinition> queuesOf(PolicyDefinition policy);
 
@@ -194,8 +203,22 @@ public interface Catalog extends QueuePlaces {
    *
    * @param isChange whether the catalog would change
    * @param refusal why it would be refused; null if it would not
+   * @param ties of the policies that the queue or the exchange of a declaration has at that point.
+   *     Null if the search was left out, because the changes together need too many searches
    */
-  record Effect(boolean isChange, @Nullable RefusedException refusal) {}
+  record Effect(boolean isChange, @Nullable RefusedException refusal, @Nullable List<Tie> ties) {
+
+    /** Without ties. */
+    public Effect(boolean isChange, @Nullable RefusedException refusal) {
+      this(isChange, refusal, List.of());
+    }
+  }
+
+  /**
+   * Two policies, or two operator policies, that match with the same priority, while none with a
+   * higher one does. Only their names decide between them.
+   */
+  record Tie(PolicyDefinition applied, PolicyDefinition passedOver) {}
 
   /**
    * The queues that a message is routed to, each once, through exchange-to-exchange bindings and

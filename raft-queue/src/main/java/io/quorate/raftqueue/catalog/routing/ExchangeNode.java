@@ -79,7 +79,7 @@ public final class ExchangeNode implements Destination {
     return index;
   }
 
-  @Nullable String alternate() {
+  public @Nullable String alternate() {
     return alternate == null ? policyAlternate : alternate;
   }
 

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +36,7 @@ public final class RoutingTable {
   /** Maximum exchanges that a message has passed when a binding may still change its key. */
   private static final int MAX_STOPS = 1_000;
 
-  private long memory;
+  private final LongConsumer onMemory;
   private int queueCount;
   private int mqttQueueCount;
   private final ConcurrentHashMap<String, QueueDestination> queues = new ConcurrentHashMap<>();
@@ -43,6 +44,13 @@ public final class RoutingTable {
 
   /** How many queues and exchanges have chosen each header as their key. */
   private final ConcurrentHashMap<String, Integer> keyHeaders = new ConcurrentHashMap<>();
+
+  /**
+   * @param onMemory learns by about how many bytes the memory of the definitions changes
+   */
+  public RoutingTable(LongConsumer onMemory) {
+    this.onMemory = onMemory;
+  }
 
   /** Safe concurrently with a writer. */
   public Set<String> deduplicationHeaders() {
@@ -109,19 +117,14 @@ public final class RoutingTable {
     Map<String, Object> arguments = queue.definition().arguments();
     queueCount += isReplyQueue(queue.name()) ? 0 : sign;
     mqttQueueCount += InternalQueues.isOfMqtt(queue.name(), arguments) ? sign : 0;
-    memory += sign * memory(queue.name(), arguments);
+    onMemory.accept(sign * memory(queue.name(), arguments));
     countKeyHeader(arguments, sign);
   }
 
   public void add(ExchangeNode exchange) {
     exchanges.put(exchange.definition().name(), exchange);
-    memory += memory(exchange.name(), exchange.definition().arguments());
+    onMemory.accept(memory(exchange.name(), exchange.definition().arguments()));
     countKeyHeader(exchange.definition().arguments(), 1);
-  }
-
-  /** About how much memory the definitions take, in bytes. */
-  public long memory() {
-    return memory;
   }
 
   private static long memory(String name, Map<String, Object> arguments) {
@@ -138,7 +141,7 @@ public final class RoutingTable {
   /** Removes the name. The caller removes the bindings. */
   public void remove(ExchangeNode exchange) {
     if (exchanges.remove(exchange.definition().name(), exchange)) {
-      memory -= memory(exchange.name(), exchange.definition().arguments());
+      onMemory.accept(-memory(exchange.name(), exchange.definition().arguments()));
       countKeyHeader(exchange.definition().arguments(), -1);
     }
   }

@@ -83,9 +83,7 @@ public final class CatalogQueues implements QueueDefinitions {
 
   @Override
   public boolean canPoliciesActOnIdleQueues() {
-    return catalog.policies().stream()
-        .flatMap(policy -> policy.settings().keySet().stream())
-        .anyMatch(QueueArgument::canActOnIdleQueue);
+    return catalog.policyKeys().stream().anyMatch(QueueArgument::canActOnIdleQueue);
   }
 
   @Override

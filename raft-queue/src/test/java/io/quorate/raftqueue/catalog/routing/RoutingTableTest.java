@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class RoutingTableTest {
 
-  private final RoutingTable table = new RoutingTable();
+  private final RoutingTable table = new RoutingTable(bytes -> {});
   private final ExchangeNode byName = exchange("", "direct", null);
   private final QueueDestination one = queue(1);
   private final QueueDestination two = queue(2);
