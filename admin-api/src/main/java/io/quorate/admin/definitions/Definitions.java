@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,6 +59,9 @@ public final class Definitions {
    *     then mean something else
    */
   public record Options(@Nullable String vhost, boolean isPlan, boolean skipsRefused) {}
+
+  /** How many of the changes that a file needs are made. */
+  public record Progress(int done, int total) {}
 
   /** Kinds whose existing definitions are not replaced. */
   private static final Set<Definition.Kind> STAY =
@@ -122,6 +126,16 @@ public final class Definitions {
    * if the cluster did not answer: a part may be applied then, and the import can be repeated.
    */
   public CompletableFuture<ImportReport> importFrom(Reader file, Options options) {
+    return importFrom(file, options, progress -> {});
+  }
+
+  /**
+   * As {@link #importFrom(Reader, Options)}.
+   *
+   * @param onProgress is called once the file is checked, on any thread, and must not block
+   */
+  public CompletableFuture<ImportReport> importFrom(
+      Reader file, Options options, Consumer<Progress> onProgress) {
     return broker
         .refreshCatalog()
         .thenApplyAsync(refreshed -> check(file, options), executor)
@@ -129,17 +143,18 @@ public final class Definitions {
             plan ->
                 options.isPlan()
                     ? CompletableFuture.completedFuture(plan.report)
-                    : run(plan, options));
+                    : run(plan, options, onProgress));
   }
 
-  private CompletableFuture<ImportReport> run(Plan plan, Options options) {
+  private CompletableFuture<ImportReport> run(
+      Plan plan, Options options, Consumer<Progress> onProgress) {
     ImportReport report = plan.report;
     log(report);
     if (!report.refused().isEmpty() && !(options.skipsRefused() && report.canSkipRefused())) {
       LOG.warn("nothing was imported, since a part of the definitions is refused");
       return CompletableFuture.completedFuture(report);
     }
-    return apply(plan.changes, 0)
+    return apply(plan.changes, 0, onProgress)
         .thenApply(
             done -> {
               report.setApplied();
@@ -218,13 +233,14 @@ public final class Definitions {
     Catalog catalog = broker.catalog();
     List<Catalog.Effect> effects =
         catalog.check(definitions.stream().map(Definition::change).toList());
-    Set<PolicyDefinition> policies = new HashSet<>(catalog.policies());
+    TieWarnings ties = new TieWarnings();
     Omissions omissions = new Omissions(catalog, report, reader);
     List<Definition> changes = new ArrayList<>();
     for (int i = 0; i < effects.size(); i++) {
       Definition definition = definitions.get(i);
       Catalog.Effect effect = effects.get(i);
       boolean exists = exists(catalog, definition.change());
+      ties.add(definition, effect.ties());
       if (bindsExclusiveQueue(catalog, definition.change())) {
         // no refusal: RabbitMQ exports such bindings
         report.addWarning(
@@ -233,7 +249,7 @@ public final class Definitions {
         addRefusal(report, omissions, definition, effect.refusal(), exists);
       } else if (!effect.isChange()
           || (definition.change() instanceof CatalogChange.PutPolicy put
-              && policies.contains(put.policy()))
+              && put.policy().equals(stored(catalog, put.policy())))
           || ParametersReader.isStored(catalog, definition.change())) {
         report.addUnchanged(definition);
       } else {
@@ -246,6 +262,7 @@ public final class Definitions {
       }
     }
     omissions.checkAgainst(changes);
+    report.setTies(ties.texts());
     return new Plan(report, changes);
   }
 
@@ -290,22 +307,40 @@ public final class Definitions {
     } else if (change instanceof CatalogChange.PutParameter c) {
       return ParametersReader.stored(catalog, c.parameter()) != null;
     }
-    return change instanceof CatalogChange.PutPolicy c
-        && catalog.policies().stream()
-            .anyMatch(
-                policy ->
-                    policy.vhost().equals(c.policy().vhost())
-                        && policy.name().equals(c.policy().name())
-                        && policy.operator() == c.policy().operator());
+    return change instanceof CatalogChange.PutPolicy c && stored(catalog, c.policy()) != null;
+  }
+
+  private static @Nullable PolicyDefinition stored(Catalog catalog, PolicyDefinition policy) {
+    return catalog.policyNamed(policy.vhost(), policy.name(), policy.operator());
   }
 
   // ---- applying
 
-  /** Sends the changes from an index on. Definitions refer to those of earlier kinds. */
-  private CompletableFuture<Void> apply(List<Definition> changes, int from) {
-    if (from == changes.size()) {
-      return CompletableFuture.completedFuture(null);
+  /** Makes the changes from an index on, one part after the other. */
+  private CompletableFuture<Integer> apply(
+      List<Definition> changes, int from, Consumer<Progress> onProgress) {
+    int next = from;
+    // Parts that end at once are a loop: thousands of nested calls would overflow the stack.
+    while (true) {
+      onProgress.accept(new Progress(next, changes.size()));
+      if (next == changes.size()) {
+        return CompletableFuture.completedFuture(next);
+      }
+      CompletableFuture<Integer> part = applyPart(changes, next);
+      if (!part.isDone() || part.isCompletedExceptionally()) {
+        return part.thenCompose(end -> apply(changes, end, onProgress));
+      }
+      next = part.join();
     }
+  }
+
+  /**
+   * Sends the changes from an index on that can be in flight together. Definitions refer to those
+   * of earlier kinds.
+   *
+   * @return the index of the first change that is left
+   */
+  private CompletableFuture<Integer> applyPart(List<Definition> changes, int from) {
     List<CompletableFuture<CatalogResult>> sent = new ArrayList<>();
     Set<String> withPolicy = new HashSet<>();
     for (int i = from;
@@ -326,8 +361,7 @@ public final class Definitions {
                 throw stopped(changes, from, sent);
               }
               return from + sent.size();
-            })
-        .thenCompose(next -> apply(changes, next));
+            });
   }
 
   /** Whoever has imported a shovel from an exchange may publish to it at once. */

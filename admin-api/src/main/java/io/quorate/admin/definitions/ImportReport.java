@@ -58,6 +58,7 @@ public final class ImportReport {
   private final Texts refused = new Texts();
   private final Texts warnings = new Texts();
   private final Texts needed = new Texts();
+  private List<String> ties = List.of();
   private boolean applied;
 
   ImportReport() {
@@ -105,6 +106,11 @@ public final class ImportReport {
     warnings.add(text);
   }
 
+  /** These warnings come first: an export can have a thousand that matter less. */
+  void setTies(List<String> texts) {
+    ties = texts;
+  }
+
   void setApplied() {
     applied = true;
   }
@@ -133,8 +139,10 @@ public final class ImportReport {
     return all;
   }
 
-  /** What is left out or has no effect, and why. */
+  /** The policies that tie; then what is left out or has no effect, and why. */
   public List<String> warnings() {
-    return warnings.all();
+    List<String> all = new ArrayList<>(ties);
+    all.addAll(warnings.all());
+    return all;
   }
 }

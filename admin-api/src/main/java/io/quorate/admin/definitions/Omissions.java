@@ -6,11 +6,14 @@ import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * The parts of a file that an import does not take, and whether the rest means the same without
@@ -84,11 +87,12 @@ final class Omissions {
 
   /** Reports each omitted part that the imported definitions need. */
   void checkAgainst(List<Definition> imported) {
-    List<PolicyDefinition> others = new ArrayList<>(catalog.policies());
+    Map<Rivals, NavigableSet<PolicyDefinition>> others = new HashMap<>();
+    catalog.policies().forEach(policy -> rivalsOf(policy, others).add(policy));
     for (Definition definition : imported) {
       CatalogChange change = definition.change();
       if (change instanceof CatalogChange.PutPolicy c) {
-        others.add(c.policy());
+        rivalsOf(c.policy(), others).add(c.policy());
         checkFallbacks(definition, c.policy().vhost(), c.policy().settings());
       } else if (change instanceof CatalogChange.DeclareQueue c) {
         checkFallbacks(definition, c.vhost(), c.arguments());
@@ -98,19 +102,23 @@ final class Omissions {
     }
     for (Definition definition : policies) {
       PolicyDefinition policy = Objects.requireNonNull(definition.policy());
-      others.stream()
-          .filter(
-              other ->
-                  other.vhost().equals(policy.vhost())
-                      && other.operator() == policy.operator()
-                      && PolicyDefinition.ORDER.compare(policy, other) < 0)
-          .findFirst()
-          .ifPresent(
-              lower ->
-                  report.addNeeded(
-                      "%s cannot be left out: policy '%s' could apply in its place"
-                          .formatted(definition.name(), lower.name())));
+      PolicyDefinition lower = rivalsOf(policy, others).higher(policy);
+      if (lower != null) {
+        report.addNeeded(
+            "%s cannot be left out: policy '%s' could apply in its place"
+                .formatted(definition.name(), lower.name()));
+      }
     }
+  }
+
+  /** The policies, or the operator policies, of a virtual host. */
+  private record Rivals(String vhost, boolean operator) {}
+
+  private static NavigableSet<PolicyDefinition> rivalsOf(
+      PolicyDefinition policy, Map<Rivals, NavigableSet<PolicyDefinition>> all) {
+    return all.computeIfAbsent(
+        new Rivals(policy.vhost(), policy.operator()),
+        rivals -> new TreeSet<>(PolicyDefinition.ORDER));
   }
 
   private void checkFallbacks(Definition definition, String vhost, Map<String, Object> settings) {

@@ -22,6 +22,12 @@ final class UsersReader {
   private final Map<String, UserDefinition> users = new LinkedHashMap<>();
 
   /**
+   * By user and virtual host, a definition with only the rights in that virtual host. A change of
+   * the whole user would copy its rights in all the others.
+   */
+  private final Map<String, Map<String, UserDefinition>> rights = new HashMap<>();
+
+  /**
    * @param version of the broker that has written the file; empty without one
    */
   UsersReader(Catalog catalog, ImportReport report, String version) {
@@ -32,7 +38,36 @@ final class UsersReader {
 
   /** The users that the file creates or changes, by name. */
   Map<String, UserDefinition> changed() {
-    return users;
+    Map<String, UserDefinition> changed = new LinkedHashMap<>(users);
+    changed.replaceAll((name, user) -> withRights(user, rights.getOrDefault(name, Map.of())));
+    return changed;
+  }
+
+  private static UserDefinition withRights(UserDefinition user, Map<String, UserDefinition> parts) {
+    Map<String, Permissions> permissions = new HashMap<>(user.permissions());
+    Map<String, Map<String, TopicPermissions>> dormant = new HashMap<>(user.dormantTopics());
+    parts.forEach(
+        (vhost, part) -> {
+          dormant.remove(vhost);
+          dormant.putAll(part.dormantTopics());
+          permissions.putAll(part.permissions());
+        });
+    return withRights(user, Map.copyOf(permissions), Map.copyOf(dormant));
+  }
+
+  private static UserDefinition withRights(
+      UserDefinition user,
+      Map<String, Permissions> permissions,
+      Map<String, Map<String, TopicPermissions>> dormantTopics) {
+    return new UserDefinition(
+        user.name(),
+        user.password(),
+        user.tags(),
+        permissions,
+        user.limits(),
+        user.revision(),
+        dormantTopics,
+        user.id());
   }
 
   void readUser(JsonItem item) {
@@ -41,19 +76,34 @@ final class UsersReader {
     users.put(name, new UserItem(item, version, report::addWarning).applyTo(old));
   }
 
+  /** The user of an item, with its rights in the virtual host of that item alone. */
   private UserDefinition userOf(JsonItem item) {
     String name = item.text("user");
     UserDefinition user = users.getOrDefault(name, catalog.user(name));
     if (user == null) {
       throw new IllegalArgumentException("user '%s' does not exist".formatted(name));
     }
-    return user;
+    String vhost = item.text("vhost");
+    UserDefinition part = rights.getOrDefault(name, Map.of()).get(vhost);
+    return part != null
+        ? part
+        : withRights(user, only(vhost, user.permissions()), only(vhost, user.dormantTopics()));
+  }
+
+  private static <T> Map<String, T> only(String vhost, Map<String, T> byVhost) {
+    T value = byVhost.get(vhost);
+    return value == null ? Map.of() : Map.of(vhost, value);
+  }
+
+  private void put(JsonItem item, UserDefinition part) {
+    users.computeIfAbsent(part.name(), catalog::user);
+    rights.computeIfAbsent(part.name(), name -> new HashMap<>()).put(item.text("vhost"), part);
   }
 
   void readPermissions(JsonItem item) {
     UserDefinition user = userOf(item);
-    users.put(
-        user.name(),
+    put(
+        item,
         user.withPermissions(
             item.text("vhost"),
             new Permissions(
@@ -67,6 +117,6 @@ final class UsersReader {
     UserDefinition user = userOf(item);
     Map<String, TopicPermissions> topics = new HashMap<>(user.topics(item.text("vhost")));
     topics.put(item.text("exchange"), new TopicPermissions(item.text("write"), item.text("read")));
-    users.put(user.name(), user.withTopics(item.text("vhost"), topics));
+    put(item, user.withTopics(item.text("vhost"), topics));
   }
 }

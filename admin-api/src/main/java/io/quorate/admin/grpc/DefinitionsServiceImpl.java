@@ -15,6 +15,7 @@ import io.quorate.admin.v1.ExportDefinitionsResponse;
 import io.quorate.admin.v1.ImportCounts;
 import io.quorate.admin.v1.ImportDefinitionsRequest;
 import io.quorate.admin.v1.ImportDefinitionsResponse;
+import io.quorate.admin.v1.ImportProgress;
 import io.quorate.raftqueue.api.MemoryBudget;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
@@ -108,6 +109,7 @@ final class DefinitionsServiceImpl extends DefinitionsServiceGrpc.DefinitionsSer
     private final ByteString.Output file = ByteString.newOutput();
     private final CompletableFuture<Void> received = new CompletableFuture<>();
     private ImportDefinitionsRequest last = ImportDefinitionsRequest.getDefaultInstance();
+    private volatile Definitions.Progress progress = new Definitions.Progress(0, 0);
 
     Upload(ServerCallStreamObserver<ImportDefinitionsResponse> observer) {
       this.observer = observer;
@@ -173,7 +175,8 @@ final class DefinitionsServiceImpl extends DefinitionsServiceGrpc.DefinitionsSer
                           new Definitions.Options(
                               last.hasVhost() ? last.getVhost() : null,
                               last.getPlan(),
-                              last.getSkipRefused())));
+                              last.getSkipRefused()),
+                          made -> progress = made));
       result.whenComplete(
           (report, failure) -> {
             importing.set(false);
@@ -191,7 +194,7 @@ final class DefinitionsServiceImpl extends DefinitionsServiceGrpc.DefinitionsSer
                 if (failure != null) {
                   observer.onError(Replies.status(failure, 0).asException());
                 } else if (report.isEmpty()) {
-                  observer.onNext(ImportDefinitionsResponse.getDefaultInstance());
+                  observer.onNext(toMessage(progress));
                   respond(result);
                 } else {
                   observer.onNext(
@@ -203,6 +206,13 @@ final class DefinitionsServiceImpl extends DefinitionsServiceGrpc.DefinitionsSer
               },
               executor);
     }
+  }
+
+  private static ImportDefinitionsResponse toMessage(Definitions.Progress progress) {
+    return ImportDefinitionsResponse.newBuilder()
+        .setProgress(
+            ImportProgress.newBuilder().setDone(progress.done()).setTotal(progress.total()))
+        .build();
   }
 
   static io.quorate.admin.v1.ImportReport toMessage(ImportReport report) {

@@ -70,20 +70,27 @@ final class Replies {
 
   /** Runs a call and sends the result of its future. */
   <T> void replyWith(StreamObserver<T> observer, Function<Call, CompletableFuture<T>> action) {
-    reply(null, observer, action);
+    reply(null, requestMs(), observer, action);
+  }
+
+  /** As {@link #replyWith}, within {@link AdminSettings#LONG_CALL_MS}. */
+  <T> void replyToLongCall(
+      StreamObserver<T> observer, Function<Call, CompletableFuture<T>> action) {
+    reply(null, AdminSettings.LONG_CALL_MS, observer, action);
   }
 
   <T> void replyWithMessages(
       StreamObserver<T> observer, Function<Call, CompletableFuture<T>> action) {
-    reply(reads, observer, action);
+    reply(reads, requestMs(), observer, action);
   }
 
   <T> void replyWithList(StreamObserver<T> observer, Function<Call, CompletableFuture<T>> action) {
-    reply(lists, observer, action);
+    reply(lists, requestMs(), observer, action);
   }
 
   private <T> void reply(
       @Nullable BulkyCalls line,
+      long longestMs,
       StreamObserver<T> observer,
       Function<Call, CompletableFuture<T>> action) {
     CompletableFuture<?> ended = new CompletableFuture<>();
@@ -91,7 +98,7 @@ final class Replies {
       // With a handler set, gRPC discards a reply to a cancelled call without an exception.
       stream.setOnCancelHandler(() -> ended.complete(null));
     }
-    Call call = newCall(Authorization.user());
+    Call call = newCall(Authorization.user(), longestMs);
     Executor inContext = Context.current().fixedContextExecutor(executor);
     Supplier<CompletableFuture<T>> work =
         () ->
@@ -101,7 +108,6 @@ final class Replies {
                         ? CompletableFuture.<T>failedFuture(new TimeoutException())
                         : action.apply(call),
                 inContext);
-    long longestMs = settings.millis(AdminSettings.REQUEST_TIMEOUT);
     CompletableFuture<T> future =
         limited(
             () -> line == null ? work.get() : line.run(work, ended, longestMs, inContext), ended);
@@ -154,10 +160,18 @@ final class Replies {
     return true;
   }
 
-  /** Statistics get three quarters of the deadline; the rest is for the reply. */
+  private long requestMs() {
+    return settings.millis(AdminSettings.REQUEST_TIMEOUT);
+  }
+
   Call newCall(UserDefinition user) {
+    return newCall(user, requestMs());
+  }
+
+  /** Statistics get three quarters of the deadline; the rest is for the reply. */
+  private Call newCall(UserDefinition user, long longestMs) {
     Deadline deadline = Context.current().getDeadline();
-    long callMs = settings.millis(AdminSettings.REQUEST_TIMEOUT);
+    long callMs = longestMs;
     if (deadline != null) {
       callMs = Math.min(callMs, Math.max(1, deadline.timeRemaining(TimeUnit.MILLISECONDS)));
     }

@@ -82,6 +82,11 @@ record Endpoint(
     return path.startsWith("/definitions") || path.equals(DefinitionsResource.FORMER_PATH);
   }
 
+  /** Whether its work grows with a whole cluster, so that the timeout of requests is too short. */
+  boolean isLong() {
+    return isFile() || (method.equals(HttpMethod.PUT) && path.equals("/migration"));
+  }
+
   /** Whether it collects the clients of all nodes or all bindings, even if it needs only one. */
   boolean isBulky() {
     return OF_CLIENTS.matcher(path).lookingAt()

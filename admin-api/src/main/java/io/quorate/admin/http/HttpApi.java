@@ -53,9 +53,6 @@ public final class HttpApi implements AutoCloseable {
 
   private static final long SAMPLE_MS = Series.STEP * 1_000L;
 
-  /** For the export or the import of all definitions. */
-  private static final long FILE_TIMEOUT_MS = 300_000;
-
   /** Characters of a request in the audit log. */
   private static final int MAX_DETAILS = 1_000;
 
@@ -291,22 +288,25 @@ public final class HttpApi implements AutoCloseable {
                       rows.holdReply(reply.heldBytes()); // before the next call gets the turn
                       return reply;
                     });
+    long longestMs = endpoint.isLong() ? AdminSettings.LONG_CALL_MS : timeoutMs();
+    Runnable endBusy = BusyConnection.begin(context.request().connection());
     CompletableFuture<Reply> work =
         CompletableFuture.supplyAsync(() -> requireVhost(call, endpoint), executor)
             .thenCompose(Function.identity())
             .thenComposeAsync(
                 found -> isBulky ? lists.run(action, ended, timeoutMs(), executor) : action.get(),
                 executor)
-            .orTimeout(endpoint.isFile() ? FILE_TIMEOUT_MS : timeoutMs(), TimeUnit.MILLISECONDS);
+            .orTimeout(longestMs, TimeUnit.MILLISECONDS);
     context.put(WORK, work);
     work.whenComplete(
         (reply, failure) -> {
-          HttpError error = failure == null ? null : HttpError.of(failure, timeoutMs());
+          HttpError error = failure == null ? null : HttpError.of(failure, longestMs);
           if (endpoint.isSignOn() ? error != null : endpoint.isChange()) {
             audit(context, endpoint, call, error);
           }
           loop.runOnContext(
               done -> {
+                endBusy.run();
                 if (error == null) {
                   Responses.send(context, reply, rows, services.broker().memory(), executor);
                 } else {

@@ -10,6 +10,7 @@ import io.quorate.admin.v1.ExportDefinitionsResponse;
 import io.quorate.admin.v1.ImportCounts;
 import io.quorate.admin.v1.ImportDefinitionsRequest;
 import io.quorate.admin.v1.ImportDefinitionsResponse;
+import io.quorate.admin.v1.ImportProgress;
 import io.quorate.admin.v1.ImportReport;
 import io.quorate.raftqueue.api.system.TextFile;
 import java.io.IOException;
@@ -20,6 +21,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -156,7 +158,10 @@ final class DefinitionsCommand extends CommandGroup {
     }
     ImportReport report;
     try (AdminClient client = root.connect()) {
-      report = client.stream((channel, ms) -> send(channel, ms, content, options.build()));
+      report =
+          client.stream(
+              (channel, ms) ->
+                  send(channel, ms, content, options.build(), spec.commandLine().getErr()));
     } catch (AdminException e) {
       throw e.exitCode() == ExitCodes.FAILED ? AdminException.failed(file + ": " + e.text()) : e;
     }
@@ -169,8 +174,15 @@ final class DefinitionsCommand extends CommandGroup {
     }
   }
 
-  private static ImportReport send(
-      Channel channel, long ms, ByteString file, ImportDefinitionsRequest options) {
+  /**
+   * @param err gets the progress, since scripts read the report from the standard output
+   */
+  static ImportReport send(
+      Channel channel,
+      long ms,
+      ByteString file,
+      ImportDefinitionsRequest options,
+      PrintWriter err) {
     BlockingClientCall<ImportDefinitionsRequest, ImportDefinitionsResponse> call =
         DefinitionsServiceGrpc.newBlockingV2Stub(channel).importDefinitions();
     ImportDefinitionsResponse response = AdminClient.read(call, ms); // the node serves this call
@@ -183,12 +195,23 @@ final class DefinitionsCommand extends CommandGroup {
       call.halfClose();
     }
     while (response != null && !response.hasReport()) {
+      if (response.hasProgress()) {
+        err.println(describe(response.getProgress()));
+        err.flush();
+      }
       response = AdminClient.read(call, STALL_MS);
     }
     if (response == null) {
       throw AdminException.failed("the import ended without a report; try again");
     }
     return response.getReport();
+  }
+
+  private static String describe(ImportProgress progress) {
+    return progress.getTotal() == 0
+        ? "The node checks the file."
+        : String.format(
+            Locale.ROOT, "%,d of %,d changes are made.", progress.getDone(), progress.getTotal());
   }
 
   /** Returns false if the node has ended the call: its next response says why. */
