@@ -32,7 +32,8 @@ final class Changes {
 
   void notePolicies(Policies before, Policies after) {
     if (isCollecting()) {
-      after.forEachChange(before, this::note);
+      after.forEachChange(
+          before, (old, now) -> note(Policies.definitionOf(old), Policies.definitionOf(now)));
     }
   }
 

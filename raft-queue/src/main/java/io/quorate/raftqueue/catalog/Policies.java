@@ -110,7 +110,7 @@ final class Policies {
     return definitionOf(byName.get(new Key(vhost, operator, name)));
   }
 
-  private static @Nullable PolicyDefinition definitionOf(@Nullable Policy policy) {
+  static @Nullable PolicyDefinition definitionOf(@Nullable Policy policy) {
     return policy == null ? null : policy.definition();
   }
 
@@ -171,14 +171,13 @@ final class Policies {
         Math.max(lastNumber, policy.number()));
   }
 
-  /** Passes the earlier and the present definition of each policy that differs. */
-  void forEachChange(
-      Policies earlier, BiConsumer<@Nullable PolicyDefinition, @Nullable PolicyDefinition> action) {
+  /** Passes the earlier and the present form of each policy whose definition differs. */
+  void forEachChange(Policies earlier, BiConsumer<@Nullable Policy, @Nullable Policy> action) {
     byName.forEachDifference(
         earlier.byName,
         (before, now) -> {
           if (!Objects.equals(definitionOf(before), definitionOf(now))) {
-            action.accept(definitionOf(before), definitionOf(now));
+            action.accept(before, now);
           }
         });
   }
@@ -186,13 +185,9 @@ final class Policies {
   /** The policies that only these or only earlier policies have. */
   private List<Policy> difference(Policies earlier) {
     List<Policy> changed = new ArrayList<>();
-    byName.forEachDifference(
-        earlier.byName,
-        (before, now) -> {
-          if (!Objects.equals(definitionOf(before), definitionOf(now))) {
-            Stream.of(now, before).filter(Objects::nonNull).forEach(changed::add);
-          }
-        });
+    forEachChange(
+        earlier,
+        (before, now) -> Stream.of(now, before).filter(Objects::nonNull).forEach(changed::add));
     return changed;
   }
 

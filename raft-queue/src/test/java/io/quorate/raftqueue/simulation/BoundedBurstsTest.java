@@ -2,6 +2,9 @@ package io.quorate.raftqueue.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -9,6 +12,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 
 /**
  * Much work of one queue is spread over bursts. In these scripts {@code timer 0} starts the next.
@@ -122,6 +126,31 @@ class BoundedBurstsTest {
         .containsExactly("stats: 1 ready, 16 unacked, 1 consumers, stopped by memory");
     script.add("ack c1 m0");
     assertThat(run("stats n1")).containsExactly("stats: 0 ready, 16 unacked, 1 consumers");
+  }
+
+  @Test
+  void theLogNamesAQueueWhoseConsumerIsStoppedAndDoesNotRepeatIt() {
+    script.addAll(List.of("bounds unacked=16", "consume n1 c1 credit=0"));
+    publish(40, "");
+    Logger logger =
+        (Logger) LoggerFactory.getLogger("io.quorate.raftqueue.queue.leader.StoppedConsumersLog");
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.start();
+    logger.addAppender(log);
+    try {
+      assertThat(run("grant c1 1000", "ack c1 m0 m1 m2 m3")).contains("c1 receives m19");
+    } finally {
+      logger.detachAppender(log);
+    }
+
+    synchronized (log) { // other tests can log at the same time
+      assertThat(log.list)
+          .filteredOn(event -> event.getThreadName().equals(Thread.currentThread().getName()))
+          .singleElement()
+          .extracting(ILoggingEvent::getFormattedMessage)
+          .asString()
+          .contains("in virtual host '/' stops consumers", "memory for only 16 of them");
+    }
   }
 
   @Test

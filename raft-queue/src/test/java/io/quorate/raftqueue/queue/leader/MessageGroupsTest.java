@@ -49,7 +49,7 @@ class MessageGroupsTest {
             1,
             Session.getDefaultInstance(),
             message -> {},
-            new UnackedLimit(() -> Long.MAX_VALUE, queueId -> {}));
+            new UnackedLimit(() -> Long.MAX_VALUE, queueId -> {}, queueId -> {}));
     return new Consumer(frontend, ConsumerState.newBuilder().setCredit(credit).build());
   }
 
