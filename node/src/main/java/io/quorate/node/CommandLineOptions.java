@@ -108,7 +108,9 @@ final class CommandLineOptions {
   }
 
   private CommandLine parser() {
-    CommandLine parser = new CommandLine(this).setOverwrittenOptionsAllowed(true);
+    // A name may begin with @, which picocli would take for a file of arguments.
+    CommandLine parser =
+        new CommandLine(this).setOverwrittenOptionsAllowed(true).setExpandAtFiles(false);
     for (Setting<?> setting :
         Stream.concat(Settings.all().stream(), Settings.former().stream()).toList()) {
       parser

@@ -36,6 +36,12 @@ class CommandLineOptionsTest {
   }
 
   @Test
+  void aValueThatBeginsWithAnAtSignNamesNoFile() throws Exception {
+    assertThat(configuration("--default-user", "@@ops").get(NodeSettings.DEFAULT_USER))
+        .isEqualTo("@@ops");
+  }
+
+  @Test
   void lastFlagWins() throws Exception {
     assertThat(configuration("--amqp-port", "1", "--amqp-port", "2").get(AmqpSettings.PORT))
         .isEqualTo(2);

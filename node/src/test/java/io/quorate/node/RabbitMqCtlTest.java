@@ -183,6 +183,65 @@ class RabbitMqCtlTest {
             });
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"-x", "--help", "@a", "a b", "a/b", "a+b", "a%2Fb", "100%", "a?b#c;d", "007"})
+  void aNameStaysAsItWasTyped(String name) {
+    try {
+      for (String command :
+          List.of(
+              "add_vhost -- '%1$s'",
+              "add_user -- '%1$s' secret",
+              "set_permissions -p '%1$s' -- '%1$s' a b c",
+              "set_policy -p '%1$s' -- '%1$s' . '{\"max-length\":1}'")) {
+        assertThat(run("-q " + command.formatted(name))).as("%s: %s", command, errors).isEmpty();
+      }
+      assertThat(run("-s list_user_permissions -- '%s'".formatted(name)))
+          .containsExactly(name + "\ta\tb\tc");
+      assertThat(run("-s list_policies -p '%s'".formatted(name)))
+          .singleElement()
+          .asString()
+          .startsWith(name + "\t" + name + "\t");
+    } finally {
+      run("delete_user -- '%s'".formatted(name));
+      run("delete_vhost -- '%s'".formatted(name));
+    }
+    assertThat(run("-s list_vhosts")).doesNotContain(name);
+  }
+
+  @Test
+  void noNameBecomesAFormulaOrControlsTheTerminal() throws Exception {
+    try (Connection connection = nodes.connect(1)) {
+      Channel channel = connection.createChannel();
+      for (String name :
+          List.of("=1+1", "+A1", "-A1", "@SUM(A1)", " =1", "-1", "a=\"b", "x\u202e\u009b")) {
+        channel.queueDeclare(name, false, true, false, Map.of());
+      }
+      assertThat(run("list_queues name --formatter csv"))
+          .contains(
+              "\"'=1+1\"",
+              "\"'+A1\"",
+              "\"'-A1\"",
+              "\"'@SUM(A1)\"",
+              "\"' =1\"",
+              "\"-1\"",
+              "\"a=\"\"b\"");
+      assertThat(String.join("", run("list_queues name --formatter json")))
+          .contains("{\"name\":\"x\\u202e\\u009b\"}", "{\"name\":\"=1+1\"}");
+    }
+  }
+
+  @Test
+  void aSpaceAtTheEndOfAPipedPasswordIsNamed() {
+    List<String> words = List.of(nodes.api(1).replace("/api/", ""), key, "add_user", "piped");
+    PrintWriter out = new PrintWriter(errors);
+    assertThat(RabbitMqCtl.run(words, () -> "apple ", out, out)).isZero();
+    assertThat(errors.toString())
+        .contains("Warning: the password in the standard input begins or ends with a space");
+    assertThat(run("-q authenticate_user piped 'apple '")).containsExactly("Success");
+    run("delete_user piped");
+  }
+
   /** The lines of the output, or the exit code of a failure. */
   private List<String> run(String command) {
     List<String> words = new ArrayList<>(List.of(nodes.api(1).replace("/api/", ""), key));

@@ -3,32 +3,38 @@ package io.quorate.admin.cli;
 import com.google.gson.JsonElement;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
-import java.util.Map;
+import io.quorate.admin.Structs;
+import java.util.List;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
 
 /** Arguments of queues, exchanges and bindings, and headers of messages: {@code NAME=VALUE}. */
 final class Arguments {
 
-  static final String HELP = "An integer, true, false or a text. Can be repeated.";
+  static final String HELP =
+      "An integer such as 42, true, false or a text such as 007. Can be repeated.";
 
-  private Arguments() {}
+  static final String TEXT_HELP = "A text, even if it looks like an integer. Can be repeated.";
 
-  static Struct parse(@Nullable Map<String, String> arguments) {
-    Struct.Builder table = Struct.newBuilder();
-    if (arguments != null) {
-      arguments.forEach((name, value) -> table.putFields(name, value(value)));
-    }
-    return table.build();
+  @Option(names = "--argument", paramLabel = "NAME=VALUE", description = HELP)
+  private List<Pair> values = List.of();
+
+  @Option(names = "--text-argument", paramLabel = "NAME=VALUE", description = TEXT_HELP)
+  private List<Pair> texts = List.of();
+
+  /**
+   * @param type makes a value from a name and a text, as {@link TypedValues} does
+   */
+  Struct table(BiFunction<String, String, Value> type) {
+    return table(values, texts, type);
   }
 
-  static Value value(String value) {
-    if (value.matches("-?\\d{1,15}")) {
-      return Value.newBuilder().setNumberValue(Long.parseLong(value)).build();
-    }
-    return value.equals("true") || value.equals("false")
-        ? Value.newBuilder().setBoolValue(value.equals("true")).build()
-        : Value.newBuilder().setStringValue(value).build();
+  static Struct table(List<Pair> values, List<Pair> texts, BiFunction<String, String, Value> type) {
+    Struct.Builder table = Struct.newBuilder();
+    values.forEach(one -> table.putFields(one.name(), type.apply(one.name(), one.value())));
+    texts.forEach(one -> table.putFields(one.name(), Structs.value(one.value())));
+    return table.build();
   }
 
   /** For a cell of a table. */

@@ -9,8 +9,6 @@ import io.quorate.admin.v1.ListBindingsResponse;
 import io.quorate.admin.v1.RemoveBindingRequest;
 import io.quorate.admin.v1.RemoveBindingResponse;
 import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -45,8 +43,7 @@ final class BindingCommand extends CommandGroup {
     @Option(names = "--to-exchange", description = "The binding leads to an exchange.")
     private boolean toExchange;
 
-    @Option(names = "--argument", paramLabel = "NAME=VALUE", description = Arguments.HELP)
-    private @Nullable Map<String, String> arguments;
+    @Mixin private Arguments arguments = new Arguments();
 
     Binding in(String vhost) {
       return Binding.newBuilder()
@@ -55,7 +52,7 @@ final class BindingCommand extends CommandGroup {
           .setDestination(destination)
           .setToExchange(toExchange)
           .setRoutingKey(key)
-          .setArguments(Arguments.parse(arguments))
+          .setArguments(arguments.table(TypedValues::ofHeader))
           .build();
     }
 

@@ -19,7 +19,6 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -29,10 +28,6 @@ import picocli.CommandLine.Parameters;
 /** {@code quorate bridge …} */
 @Command(name = "bridge", description = "Shovels, webhooks and federation.")
 final class BridgeCommand extends CommandGroup {
-
-  /** Keys whose values are texts, even if they look like numbers. */
-  private static final Pattern NAMES =
-      Pattern.compile("((src|dest)-)?(queue|exchange|exchange-key|consumer-name|consumer-tag)");
 
   /** The parameter that a command is about. */
   static final class Target {
@@ -143,7 +138,7 @@ final class BridgeCommand extends CommandGroup {
           || (!bridge.getReason().isEmpty() && !bridge.getState().equals("blocked"))) {
         root.printNote(
             "the shovel may miss the messages of its exchange until 'quorate bridge list' shows it as running: "
-                + (bridge.hasNode() ? Table.printable(bridge.getReason()) : "no node runs it"));
+                + (bridge.hasNode() ? bridge.getReason() : "no node runs it"));
       }
     }
   }
@@ -169,9 +164,9 @@ final class BridgeCommand extends CommandGroup {
       String text = parts[1];
       values.put(
           parts[0],
-          NAMES.matcher(parts[0]).matches()
-              ? Structs.value(text)
-              : text.matches("(?s)[\\[{].*") ? json(text, parts[0]) : Arguments.value(text));
+          TypedValues.isJsonOfBridge(parts[0], text)
+              ? json(text, parts[0])
+              : TypedValues.ofBridge(parts[0], text));
     }
     Value.Builder all = Value.newBuilder();
     all.getStructValueBuilder().putAllFields(values);

@@ -7,6 +7,7 @@ import io.quorate.admin.v1.ListConnectionsRequest;
 import io.quorate.admin.v1.ListConnectionsResponse;
 import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -70,7 +71,7 @@ final class ConnectionCommand extends CommandGroup {
               paramLabel = "CONNECTION",
               arity = "0..*",
               description = "Names, as the list has them, or only the address of the client.")
-          List<String> names,
+          @Nullable List<String> given,
       @Option(
               names = "--of-user",
               paramLabel = "NAME",
@@ -84,6 +85,7 @@ final class ConnectionCommand extends CommandGroup {
               description = "For the clients.")
           String reason,
       @Mixin Deletion options) {
+    List<String> names = given == null ? List.of() : given;
     if (names.isEmpty() && user.isEmpty()) {
       throw invalid("missing connection: expected a name, or --of-user");
     }

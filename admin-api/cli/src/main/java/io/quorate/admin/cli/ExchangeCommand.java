@@ -8,8 +8,6 @@ import io.quorate.admin.v1.ExchangeServiceGrpc;
 import io.quorate.admin.v1.ListExchangesRequest;
 import io.quorate.admin.v1.ListExchangesResponse;
 import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -64,8 +62,7 @@ final class ExchangeCommand extends CommandGroup {
           boolean autoDelete,
       @Option(names = "--internal", description = "Only other exchanges can send it messages.")
           boolean internal,
-      @Option(names = "--argument", paramLabel = "NAME=VALUE", description = Arguments.HELP)
-          @Nullable Map<String, String> arguments,
+      @Mixin Arguments arguments,
       @Option(names = "--plan", description = NodeCommand.PLAN) boolean plan) {
     DeclareExchangeRequest request =
         DeclareExchangeRequest.newBuilder()
@@ -78,7 +75,7 @@ final class ExchangeCommand extends CommandGroup {
                     .setDurable(!isTransient)
                     .setAutoDelete(autoDelete)
                     .setInternal(internal)
-                    .setArguments(Arguments.parse(arguments)))
+                    .setArguments(arguments.table(TypedValues::ofArgument)))
             .build();
     DeclareExchangeResponse reply =
         root.call(ExchangeServiceGrpc.getDeclareExchangeMethod(), request);

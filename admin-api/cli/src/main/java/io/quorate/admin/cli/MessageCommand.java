@@ -3,6 +3,7 @@ package io.quorate.admin.cli;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
+import io.quorate.admin.Structs;
 import io.quorate.admin.v1.CancelDelayedMessagesRequest;
 import io.quorate.admin.v1.CancelDelayedMessagesResponse;
 import io.quorate.admin.v1.GetMessagesRequest;
@@ -22,7 +23,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -72,21 +72,20 @@ final class MessageCommand extends CommandGroup {
         names = "--property",
         paramLabel = "NAME=VALUE",
         description = "content_type, delivery_mode, expiration and so on. Can be repeated.")
-    private @Nullable Map<String, String> properties;
+    private List<Pair> properties = List.of();
 
     @Option(names = "--header", paramLabel = "NAME=VALUE", description = Arguments.HELP)
-    private @Nullable Map<String, String> headers;
+    private List<Pair> headers = List.of();
+
+    @Option(names = "--text-header", paramLabel = "NAME=VALUE", description = Arguments.TEXT_HELP)
+    private List<Pair> textHeaders = List.of();
 
     Struct properties() {
       Struct.Builder struct = Struct.newBuilder();
-      if (properties != null) {
-        properties.forEach(
-            (name, value) ->
-                struct.putFields(name, Value.newBuilder().setStringValue(value).build()));
-      }
-      if (headers != null) {
-        struct.putFields(
-            "headers", Value.newBuilder().setStructValue(Arguments.parse(headers)).build());
+      properties.forEach(one -> struct.putFields(one.name(), Structs.value(one.value())));
+      Struct table = Arguments.table(headers, textHeaders, TypedValues::ofHeader);
+      if (table.getFieldsCount() > 0) {
+        struct.putFields("headers", Value.newBuilder().setStructValue(table).build());
       }
       return struct.build();
     }

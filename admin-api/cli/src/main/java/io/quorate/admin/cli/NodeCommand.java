@@ -186,7 +186,7 @@ final class NodeCommand extends CommandGroup {
 
     @Nullable String show(@Nullable String note) {
       if (note != null && !note.equals(last) && System.nanoTime() - nextNanos >= 0) {
-        root.printNote(Table.printable(note));
+        root.printNote(note);
         last = note;
         nextNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(2);
       }

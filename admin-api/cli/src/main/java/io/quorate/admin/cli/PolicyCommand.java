@@ -99,6 +99,9 @@ final class PolicyCommand extends CommandGroup {
     }
     PolicySetting.Builder parsed = PolicySetting.newBuilder().setKey(setting.substring(0, equals));
     String value = setting.substring(equals + 1);
+    if (TypedValues.isTextOfPolicy(parsed.getKey())) {
+      return parsed.setText(value).build();
+    }
     try {
       return parsed.setNumber(Long.parseLong(value)).build();
     } catch (NumberFormatException e) {

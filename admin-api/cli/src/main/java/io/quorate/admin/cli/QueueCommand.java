@@ -2,6 +2,9 @@ package io.quorate.admin.cli;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import com.google.protobuf.Struct;
+import com.google.protobuf.Value;
+import io.quorate.admin.Structs;
 import io.quorate.admin.v1.DeclareQueueRequest;
 import io.quorate.admin.v1.DeclareQueueResponse;
 import io.quorate.admin.v1.DeleteQueueRequest;
@@ -24,10 +27,8 @@ import io.quorate.admin.v1.QueueServiceGrpc;
 import io.quorate.admin.v1.QueueStats;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -156,15 +157,14 @@ final class QueueCommand extends CommandGroup {
       @Parameters(paramLabel = "NAME", description = "Name of the queue.") String name,
       @Mixin VhostOption vhost,
       @Mixin Kind kind,
-      @Option(names = "--argument", paramLabel = "NAME=VALUE", description = Arguments.HELP)
-          @Nullable Map<String, String> arguments,
+      @Mixin Arguments arguments,
       @Option(names = "--plan", description = NodeCommand.PLAN) boolean plan) {
     DeclareQueueRequest request =
         DeclareQueueRequest.newBuilder()
             .setVhost(vhost.name)
             .setName(name)
             .setAutoDelete(kind.autoDelete)
-            .setArguments(Arguments.parse(withType(arguments, kind.type)))
+            .setArguments(withType(arguments.table(TypedValues::ofArgument), kind.type))
             .setPartitions(kind.partitions == null ? 0 : kind.partitions)
             .addAllBindingKeys(kind.bindingKeys)
             .setPlan(plan)
@@ -202,13 +202,15 @@ final class QueueCommand extends CommandGroup {
     private List<String> bindingKeys = new ArrayList<>();
   }
 
-  private Map<String, String> withType(
-      @Nullable Map<String, String> arguments, @Nullable String type) {
-    Map<String, String> all = new LinkedHashMap<>(arguments == null ? Map.of() : arguments);
-    if (type != null && !type.equals(all.computeIfAbsent("x-queue-type", key -> type))) {
+  private Struct withType(Struct arguments, @Nullable String type) {
+    if (type == null) {
+      return arguments;
+    }
+    Value value = Structs.value(type);
+    if (!value.equals(arguments.getFieldsOrDefault("x-queue-type", value))) {
       throw invalid("--type and the argument x-queue-type differ: expected one of them");
     }
-    return all;
+    return arguments.toBuilder().putFields("x-queue-type", value).build();
   }
 
   @Command(

@@ -182,15 +182,22 @@ public final class Quorate implements Runnable {
     addCommands(line, List.of(args));
     line.setOut(new Screen(out, terminal.isPresent() ? terminal.size().columns() : 0))
         .setErr(err)
-        .setExecutionStrategy(new Watch(root, terminal))
+        .setExecutionStrategy(new Watch(root, terminal, out))
         .setExpandAtFiles(false)
         .setAllowSubcommandsAsOptionParameters(true) // a user can have the name "user"
         .setParameterExceptionHandler(Quorate::usage)
         .setExecutionExceptionHandler(Quorate::failed);
-    int code = line.execute(args);
+    int code = line.execute(Dashes.prepare(line, List.of(args)));
     line.getOut().flush();
     err.flush();
     return code;
+  }
+
+  /** The definitions of all commands, with their options and examples. */
+  public static CommandSpec definitions() {
+    CommandLine line = new CommandLine(new Quorate(Map.of(), Terminal.NONE));
+    addCommands(line, List.of("--help"));
+    return line.getCommandSpec();
   }
 
   /**
@@ -335,7 +342,7 @@ public final class Quorate implements Runnable {
 
   /** Prints a note to the standard error. */
   void printNote(String text) {
-    spec.commandLine().getErr().println("quorate: " + text);
+    spec.commandLine().getErr().println("quorate: " + Table.printable(text));
   }
 
   AdminClient connect() {
@@ -357,8 +364,7 @@ public final class Quorate implements Runnable {
       e.getCommandLine().getErr().println("quorate: " + hint);
       return ExitCodes.USAGE;
     }
-    String text =
-        String.valueOf(e.getMessage()).lines().map(String::strip).collect(Collectors.joining(" "));
+    String text = Dashes.explain(e).lines().map(String::strip).collect(Collectors.joining(" "));
     e.getCommandLine()
         .getErr()
         .println("quorate: " + Table.printable(text) + "; see " + command + " --help");

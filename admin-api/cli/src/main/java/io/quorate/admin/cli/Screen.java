@@ -3,7 +3,10 @@ package io.quorate.admin.cli;
 import java.io.PrintWriter;
 import java.io.Writer;
 
-/** An output that knows how wide it is, so that a {@link Table} fits. */
+/**
+ * An output that knows how wide it is, so that a {@link Table} fits. No text that it prints can
+ * control the terminal.
+ */
 final class Screen extends PrintWriter {
 
   private final int columns;
@@ -12,7 +15,7 @@ final class Screen extends PrintWriter {
    * @param columns 0 for any width
    */
   Screen(Writer out, int columns) {
-    super(out);
+    super(new PrintableWriter(out));
     this.columns = columns;
   }
 

@@ -108,19 +108,21 @@ public final class Table<T> {
     text.codePoints()
         .forEach(
             point -> {
-              int type = Character.getType(point);
-              boolean isPrintable =
-                  !Character.isISOControl(point)
-                      && type != Character.FORMAT
-                      && type != Character.LINE_SEPARATOR
-                      && type != Character.PARAGRAPH_SEPARATOR
-                      && type != Character.SURROGATE;
-              if (isPrintable) {
+              if (isPrintable(point)) {
                 shown.appendCodePoint(point);
               } else {
                 shown.append(String.format("\\u%04x", point));
               }
             });
     return shown.toString();
+  }
+
+  static boolean isPrintable(int point) {
+    int type = Character.getType(point);
+    return !Character.isISOControl(point)
+        && type != Character.FORMAT
+        && type != Character.LINE_SEPARATOR
+        && type != Character.PARAGRAPH_SEPARATOR
+        && type != Character.SURROGATE;
   }
 }

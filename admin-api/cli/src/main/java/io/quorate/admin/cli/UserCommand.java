@@ -153,7 +153,8 @@ final class UserCommand extends CommandGroup {
       request.setChosenPassword(
           password.file == null
               ? root.ask("New password of " + name + ": ")
-              : firstLine(password.file));
+              : Passwords.check(
+                  firstLine(password.file), password.file.toString(), root::printNote));
     }
     return request;
   }

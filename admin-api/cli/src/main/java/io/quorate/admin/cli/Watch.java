@@ -30,8 +30,13 @@ final class Watch implements IExecutionStrategy {
 
   private final Quorate root;
   private final Terminal terminal;
+  private final PrintWriter out;
 
-  Watch(Quorate root, Terminal terminal) {
+  /**
+   * @param out the output itself, since a {@link Screen} would escape {@link #CLEAR}
+   */
+  Watch(Quorate root, Terminal terminal, PrintWriter out) {
+    this.out = out;
     this.root = root;
     this.terminal = terminal;
   }
@@ -60,7 +65,6 @@ final class Watch implements IExecutionStrategy {
 
   private int watch(ParseResult parsed, Duration pause) {
     CommandLine line = parsed.commandSpec().commandLine();
-    PrintWriter out = line.getOut();
     while (true) {
       Terminal.Size size = terminal.isPresent() ? terminal.size() : Terminal.Size.UNKNOWN;
       StringWriter page = new StringWriter();

@@ -6,6 +6,7 @@ import com.google.gson.GsonBuilder;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParseException;
 import com.google.gson.Strictness;
+import io.quorate.admin.cli.Passwords;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -46,12 +47,15 @@ record Invocation(
 
   /** The second argument, or else a line of the input. */
   String password() {
-    String password = argumentsFrom(2).isEmpty() ? passwords.get() : argument(2);
+    if (!argumentsFrom(2).isEmpty()) {
+      return argument(2);
+    }
+    String password = passwords.get();
     if (password == null) {
       throw new CommandFailure(
           CommandFailure.DATA, "expected a password as an argument or in the standard input");
     }
-    return password;
+    return Passwords.check(password, "the standard input", printer::warn);
   }
 
   /** The virtual host of the option {@code -p}, which has to exist. */

@@ -7,11 +7,17 @@ import com.google.gson.JsonPrimitive;
 import io.quorate.admin.cli.Table;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Prints results as RabbitMQ does, since scripts split them at tabs and skip lines by count. */
 record Printer(ParsedLine line, PrintWriter out, PrintWriter err) {
+
+  /** Spreadsheets for East Asia also take the wide forms of these signs. */
+  private static final Pattern FORMULA = Pattern.compile("\\h*[-=+@－＝＋＠]");
+
+  private static final Pattern NEGATIVE = Pattern.compile("-[0-9]+(\\.[0-9]+)?");
 
   boolean isJson() {
     return line.formatter().equals("json");
@@ -57,8 +63,14 @@ record Printer(ParsedLine line, PrintWriter out, PrintWriter err) {
     out.println(
         cells
             .map(Table::printable)
-            .map(cell -> isCsv() ? '"' + cell.replace("\"", "\"\"") + '"' : cell)
+            .map(cell -> isCsv() ? csv(cell) : cell)
             .collect(Collectors.joining(isCsv() ? "," : "\t")));
+  }
+
+  /** A spreadsheet reads a cell with an apostrophe at its start as a text. */
+  private static String csv(String cell) {
+    boolean isFormula = FORMULA.matcher(cell).lookingAt() && !NEGATIVE.matcher(cell).matches();
+    return (isFormula ? "\"'" : "\"") + cell.replace("\"", "\"\"") + '"';
   }
 
   private void printJson(List<JsonObject> rows, List<String> columns) {

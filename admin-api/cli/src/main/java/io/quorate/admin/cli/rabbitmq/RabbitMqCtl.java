@@ -1,5 +1,6 @@
 package io.quorate.admin.cli.rabbitmq;
 
+import io.quorate.admin.cli.PrintableWriter;
 import io.quorate.admin.cli.RabbitMqHints;
 import io.quorate.admin.cli.Table;
 import io.quorate.raftqueue.api.Release;
@@ -50,7 +51,7 @@ public final class RabbitMqCtl {
         commands().keySet().forEach(usage -> out.println("  " + usage));
       } else {
         Consumer<Invocation> command = find(line);
-        Printer printer = new Printer(line, out, err);
+        Printer printer = new Printer(line, new PrintWriter(new PrintableWriter(out)), err);
         if (line.hasForeignFormatter()) {
           printer.warn(
               "the formatter is ignored: expected table, csv or json, got " + line.formatter());
