@@ -8,6 +8,7 @@ import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
+import com.rabbitmq.client.impl.LongStringHelper;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -188,6 +189,29 @@ class WebhookTest {
     assertThat(headers.keySet()).doesNotContain("Evil", "Private", "Absent");
     assertThat(status() + api.succeed("GET", "parameters", ""))
         .doesNotContain("word", "path-token", "query-token", SECRET.substring(6));
+  }
+
+  @Test
+  void differentIdsArriveAsDifferentHeaders() throws Exception {
+    receive((request, exchange) -> 204);
+    hook(Map.of(), "'dest-headers':['tenant']");
+    List<String> ids = List.of("ä", "%C3%A4", "a", "a ", " a", " ", "a b+c", "a%20");
+    for (String id : ids) {
+      publish(
+          new BasicProperties.Builder().messageId(id).headers(Map.of("tenant", id)).build(), "{}");
+    }
+    for (byte octet : new byte[] {(byte) 0xfe, (byte) 0xff}) {
+      Object text = LongStringHelper.asLongString(new byte[] {octet});
+      publish(new BasicProperties.Builder().headers(Map.of("tenant", text)).build(), "{}");
+    }
+    awaitForwarded(ids.size() + 2);
+
+    String[] escaped = {"%C3%A4", "%25C3%25A4", "a", "a%20", "%20a", "%20", "a b+c", "a%2520"};
+    assertThat(requests).map(one -> one.headers.getFirst("X-Message-Id")).contains(escaped);
+    assertThat(requests)
+        .map(one -> one.headers.getFirst("tenant"))
+        .contains(escaped)
+        .contains("%FE", "%FF");
   }
 
   @Test

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.quorate.amqp.protocol.BasicProperties;
 import io.quorate.bridge.Parcel;
 import io.quorate.frontend.message.BasicFormat;
+import io.quorate.frontend.wire.OctetText;
 import io.quorate.raftqueue.api.Membership;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -83,18 +84,24 @@ record Post(String id, Map<String, String> headers, ByteString body) {
 
   private static void put(Map<String, String> headers, String name, @Nullable Object value) {
     if (value instanceof String || value instanceof Number || value instanceof Boolean) {
-      String text = escape(value.toString()).strip();
+      String text = escape(value.toString());
       if (!text.isEmpty() && text.length() <= MAX_VALUE_BYTES) {
         headers.put(name, text);
       }
     }
   }
 
-  /** A line break in a value would begin a header of the publisher's choice. */
+  /**
+   * A line break in a value would begin a header of the publisher's choice. Two texts never get the
+   * same result, so the percent sign is escaped too, and a space at an end, which HTTP drops.
+   */
   private static String escape(String text) {
     StringBuilder escaped = new StringBuilder();
-    for (byte one : text.getBytes(StandardCharsets.UTF_8)) {
-      if (one >= ' ' && one <= '~') {
+    byte[] bytes = OctetText.encode(text);
+    for (int i = 0; i < bytes.length; i++) {
+      byte one = bytes[i];
+      boolean isInside = i > 0 && i < bytes.length - 1;
+      if (one == ' ' ? isInside : one > ' ' && one <= '~' && one != '%') {
         escaped.append((char) one);
       } else {
         escaped.append('%').append(HexFormat.of().withUpperCase().toHexDigits(one));
