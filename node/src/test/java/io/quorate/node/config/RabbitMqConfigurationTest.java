@@ -123,7 +123,7 @@ class RabbitMqConfigurationTest {
         "rabbitmq.conf|default_pass = encrypted:abc|expected the password as plain text",
         "advanced.config|[{rabbit, [{default_pass, {encrypted, <<\"a\">>}}]}].|as plain text",
         "enabled_plugins|[rabbitmq_trust_store].|it demands certificates",
-        "rabbitmq.conf|loopback_users.guest = no|expected true or false",
+        "rabbitmq.conf|loopback_users = guest|expected none",
         "rabbitmq.conf|default_user: shop|line 1: expected 'key = value'",
         "rabbitmq.conf|heartbeat = often|line 1: amqp.heartbeat",
         "advanced.config|[{rabbit, [{a, 1} {b, 2}]}].|advanced.config line 1: expected ',' or ']'",
@@ -135,6 +135,18 @@ class RabbitMqConfigurationTest {
         .singleElement()
         .asString()
         .contains(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"logger, logger, [guest]", "ops, yes, [guest]", "guest, no, []"})
+  void onlyTrueRestrictsAUserToLoopback(String user, String word, String restricted)
+      throws Exception {
+    put("rabbitmq.conf", "loopback_users.%s = %s".formatted(user, word));
+    assertThat((Object) load().get(AmqpSettings.LOOPBACK_USERS)).hasToString(restricted);
+    assertThat(load().warnings())
+        .singleElement()
+        .asString()
+        .contains("line 1: loopback_users." + user + " is not true, so the user may connect");
   }
 
   @Test

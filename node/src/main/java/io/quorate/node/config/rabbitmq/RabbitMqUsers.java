@@ -97,10 +97,11 @@ final class RabbitMqUsers {
         restricted.remove(user);
       } else if (entry.is("true") && !isList) {
         restricted.add(user);
+      } else if (isList) {
+        to.problem("%s: %s: expected none".formatted(entry.source(), entry.key()));
       } else {
-        to.problem(
-            "%s: %s: expected %s"
-                .formatted(entry.source(), entry.key(), isList ? "none" : "true or false"));
+        restricted.remove(user);
+        to.warn(entry, "is not true, so the user may connect from other machines, as in RabbitMQ");
       }
     }
     return restricted;
