@@ -37,9 +37,14 @@ export const plural = (n: number, one: string, many = one + 's') => `${count(n)}
 
 // ---- settings of policies and arguments of queues, as lines of KEY = VALUE
 
-/** Their values are texts, even if they look like numbers. */
-const TEXTS = ['alternate-exchange', 'dead-letter-exchange', 'dead-letter-routing-key', 'transform', 'history-stream', 'federation-upstream', 'federation-upstream-set']
-const isText = (key: string) => TEXTS.includes(key.replace(/^x-/, '')) || /^(src|dest)-(queue|exchange(-key)?)$/.test(key)
+/** Their values are texts, even if they look like numbers. The command line has the same rules in TypedValues. */
+const TEXT_SETTING = /^(x-)?(alternate-exchange|dead-letter-(exchange|routing-key)|deduplication-header|transform|history-stream|federation-upstream(-set|-pattern)?|hash-(header|property))$/
+const TEXT_OF_BRIDGE = /^(src|dest)-(queue|exchange(-key)?|address|consumer-name|cacertfile|secrets-file)$/
+const isText = (key: string, text: string) => TEXT_SETTING.test(key) || TEXT_OF_BRIDGE.test(key) || (/^dest-(headers|secrets)$/.test(key) && !/^["[]/.test(text))
+
+/** Their values are numbers in any spelling, such as 1e6 or 0.50. */
+const NUMBER =
+  /^(x-|src-|dest-)?(message-ttl|expires|(consumer-)?timeout|max-(in-memory-)?(length|bytes)|max-length-bytes|delivery-limit|max-(delivery-rate|priority)|delayed-retry-(min|max)|cache-(size|ttl)|queue-version|(quorum-)?(initial|target)-(group|cluster)-size|stream-(max-segment|filter)-size-bytes|prefetch-count|reconnect-delay|retry|delete-after(-duration)?)$/
 
 export const settingText = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value))
 
@@ -55,15 +60,16 @@ export function parseSettings(lines: string) {
       throw new Error(`Invalid setting: expected KEY = VALUE, got ${line.trim()}. Further lines of a value begin with a space.`)
     }
     const text = value.trim().replace(/\n\s+/g, '\n')
-    settings[key] = isText(key) ? text : fromJson(text)
+    settings[key] = isText(key, text) ? text : fromJson(key, text)
   }
   return settings
 }
 
-/** A number, for example; what is no JSON is a text. */
-function fromJson(text: string): unknown {
+/** What is no JSON is a text, and so is a number that would not be printed as it was typed, such as 1.50 or a long id. */
+function fromJson(key: string, text: string): unknown {
   try {
-    return JSON.parse(text)
+    const value: unknown = JSON.parse(text)
+    return typeof value === 'number' && String(value) !== text && !NUMBER.test(key) ? text : value
   } catch {
     return text
   }
