@@ -202,7 +202,7 @@ class DocumentsTest {
     StringWriter out = new StringWriter();
     Quorate.run(
         Stream.concat(
-                words.stream().filter(word -> !word.equals("--watch")), Stream.of("--watch=0"))
+                Stream.of("--watch=0"), words.stream().filter(word -> !word.equals("--watch")))
             .toArray(String[]::new),
         new PrintWriter(out),
         new PrintWriter(out),
