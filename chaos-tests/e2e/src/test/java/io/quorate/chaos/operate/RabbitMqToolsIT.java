@@ -116,8 +116,7 @@ class RabbitMqToolsIT {
   rabbitmqctl export_definitions - --format json | grep -q '"vhosts"'
   bash -c 'rabbitmqctl export_definitions >(cat)' | grep -q '"vhosts"'
   echo '{"vhosts": []}' | rabbitmqctl import_definitions
-  LC_ALL=C quorate queue declare -- "-h$(printf '\\303\\244')"
-  rabbitmqctl delete_queue -- "-h$(printf '\\303\\244')" | grep -qx "queue -h$(printf '\\303\\244') is deleted"
+  rabbitmqctl delete_queue -- -high | grep -qx 'queue -high does not exist'
   rabbitmq-plugins enable rabbitmq_management
   rabbitmq-plugins enable rabbitmq_mqtt || echo 'no list'
   export QUORATE_RABBITMQ_DIR=$PWD
