@@ -35,6 +35,24 @@ class ReplacementTest extends ThreeServers {
     assertThat(publish(third)).isEqualTo(2L * QUEUES.size());
   }
 
+  /** With four voters of which one is dead, a crash of the successor would stop the cluster. */
+  @Test
+  void aDeadNodeLosesItsVoteBeforeASuccessorWithANewNumberGetsOne() throws Exception {
+    List<Server> old = startAll();
+    CommandCalls operator = new CommandCalls(old.get(0).node());
+    publish(old.get(0));
+    old.get(2).close();
+    await(() -> operator.succeed("cluster status").contains("no node may fail"));
+
+    CompletableFuture<String> replaced = replace(operator);
+    Server successor = join("successor", FreePort.reserve());
+
+    assertThat(replaced.get(90, TimeUnit.SECONDS)).contains("node 3 was replaced and removed");
+    awaitLine("catalog: changing the replicas from nodes [1, 2] to [1, 2, 4]");
+    old.get(0).close();
+    assertThat(publish(successor)).isEqualTo(2L * QUEUES.size());
+  }
+
   @Test
   void aLivingNodeServesUntilItsSuccessorHasTheReplicas() throws Exception {
     List<Server> old = startAll();

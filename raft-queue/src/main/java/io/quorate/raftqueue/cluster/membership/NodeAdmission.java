@@ -139,7 +139,7 @@ public final class NodeAdmission {
   }
 
   /** Returns the membership with a new node, which may take the place or the number of another. */
-  private static Membership admit(
+  private Membership admit(
       Membership current, JoinRequest request, int number, Membership.@Nullable Node replaced) {
     Membership.Node added =
         new Membership.Node(
@@ -153,8 +153,13 @@ public final class NodeAdmission {
     if (replaced == null) {
       return current.with(added);
     }
-    return replaced.id() == number
-        ? current.with(added.withState(State.FILLING).withVote(!replaced.isListener()))
+    if (replaced.id() == number) {
+      return current.with(added.withState(State.FILLING).withVote(!replaced.isListener()));
+    }
+    // Beside a dead voter, each majority of the catalog would need the successor.
+    boolean passesVote = !replaced.isListener() && !status.isReachable(replaced.id());
+    return passesVote
+        ? current.withSuccessor(replaced.withVote(false), added.withVote(true))
         : current.withSuccessor(replaced, added);
   }
 
