@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
 final class MigrateCommand extends CommandGroup {
 
   /** An import can take longer than other calls. The node ends the call before this. */
-  private static final long START_MS = 10 * 60_000;
+  private static final long START_MS = 65 * 60_000;
 
   /** How long {@code finish} waits for the end. The migration goes on without the command. */
   private static final int FINISH_SECONDS = 45;
@@ -137,7 +137,8 @@ final class MigrateCommand extends CommandGroup {
   private String password(String url, @Nullable Path file) {
     if (file != null) {
       try {
-        return TextFile.read(file).lines().findFirst().orElse("");
+        String line = TextFile.read(file).lines().findFirst().orElse("");
+        return Passwords.check(line, file.toString(), root::printNote);
       } catch (TextFile.UnreadableException e) {
         throw invalid("cannot read the password: " + e.getMessage());
       }
