@@ -60,14 +60,7 @@ final class Policies {
   static final Set<String> TARGETS =
       Set.of("all", "queues", "classic_queues", "quorum_queues", "streams", EXCHANGES);
 
-  static final Policies NONE =
-      new Policies(
-          new SortedTree<>(Key.ORDER),
-          new SortedTree<>(Policy.ORDER),
-          PolicyIndex.EMPTY,
-          new SortedTree<>(String::compareTo),
-          new SortedTree<>(String::compareTo),
-          0);
+  static final Policies NONE = of(List.of());
 
   private final SortedTree<Key, Policy> byName;
   private final SortedTree<Policy, Policy> inOrder;
@@ -91,8 +84,16 @@ final class Policies {
     this.lastNumber = lastNumber;
   }
 
+  /** Returns a new object also for no policies, so that leaders notice a restored catalog. */
   static Policies of(List<PolicyDefinition> definitions) {
-    Policies policies = NONE;
+    Policies policies =
+        new Policies(
+            new SortedTree<>(Key.ORDER),
+            new SortedTree<>(Policy.ORDER),
+            PolicyIndex.EMPTY,
+            new SortedTree<>(String::compareTo),
+            new SortedTree<>(String::compareTo),
+            0);
     for (PolicyDefinition definition : definitions) {
       policies = policies.with(definition);
     }
