@@ -116,25 +116,22 @@ record Operator(String vhost) {
   }
 
   private Map<String, Object> shovel(Action action) {
-    return Map.of(
-        "src-uri",
-        "amqp:///" + vhost,
-        "dest-uri",
-        "amqp:///" + vhost,
-        "src-queue",
-        action.target(),
-        "dest-queue",
-        action.text("to"),
-        "src-predeclared",
-        true,
-        "dest-predeclared",
-        true,
-        "src-prefetch-count",
-        action.number("prefetch"),
-        "src-delete-after",
-        action.text("end"),
-        "reconnect-delay",
-        1);
+    Map<String, Object> keys =
+        new TreeMap<>(
+            Map.of(
+                "src-uri", "amqp:///" + vhost,
+                "dest-uri", "amqp:///" + vhost,
+                "src-queue", action.target(),
+                "dest-queue", action.text("to"),
+                "src-prefetch-count", action.number("prefetch"),
+                "src-delete-after", action.text("end"),
+                "reconnect-delay", 1));
+    // RabbitMQ 3 lacks these keys, and its shovel declares only a queue that is missing.
+    if (!action.text("isOfRelease3").equals("true")) {
+      keys.put("src-predeclared", true);
+      keys.put("dest-predeclared", true);
+    }
+    return keys;
   }
 
   /** Acts on all messages, or on every second one near the head. */

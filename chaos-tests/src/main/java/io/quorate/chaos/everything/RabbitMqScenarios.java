@@ -70,7 +70,7 @@ final class RabbitMqScenarios {
         case SET_POLICY, DELETE_POLICY -> setup.add(adapt(action, bytes, source));
         case SHOVEL -> {
           if (setup.stream().noneMatch(other -> other.verb() == Verb.SHOVEL)) {
-            setup.add(action.with("end", "never"));
+            setup.add(action.with("end", "never", "isOfRelease3", source.isRelease3()));
           }
         }
         case ADD_VHOST,

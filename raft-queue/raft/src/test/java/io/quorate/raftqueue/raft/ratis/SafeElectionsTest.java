@@ -211,7 +211,7 @@ class SafeElectionsTest {
     group.cluster.start(1, List.of(1));
     group.start(4);
     group.confirm();
-    long missed = group.log(1).getNextIndex() + received;
+    long missed = group.log(1).getNextIndex() + 1 + received; // its floor comes before the change
     refuseEntriesFrom(missed);
     group.replica(1).changeMembers(List.of(1), List.of(1, 4));
     group.until(() -> group.log(1).getFlushIndex() >= missed);
