@@ -56,6 +56,9 @@ final class RabbitMqScenarios {
   private static final String CLASSIC_KEYS = "|max-priority|queue-mode";
   private static final String QUORUM_KEYS = "|delivery-limit|dead-letter-strategy";
 
+  /** RabbitMQ refuses a policy without keys. */
+  private static final Map<String, Object> UNREACHED_LIMIT = Map.of("max-length", 1_000_000);
+
   private RabbitMqScenarios() {}
 
   static Scenario draw(long seed, RabbitMqSource source) {
@@ -109,9 +112,10 @@ final class RabbitMqScenarios {
         String ownKeys = source == RabbitMqSource.RELEASE_3_10 ? "" : CLASSIC_KEYS + QUORUM_KEYS;
         // The judge cannot know how RabbitMQ breaks a tie, so ties have a check of their own.
         boolean canTie = action.text("pattern").equals("^q") && action.number("priority") == 1;
+        Map<String, Object> keys = settings(action.table("definition"), ownKeys, bytes);
         yield action.with(
             "definition",
-            settings(action.table("definition"), ownKeys, bytes),
+            keys.isEmpty() ? UNREACHED_LIMIT : keys,
             "priority",
             canTie ? 2 : action.number("priority"));
       }
