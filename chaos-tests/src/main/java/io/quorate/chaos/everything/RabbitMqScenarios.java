@@ -56,6 +56,8 @@ final class RabbitMqScenarios {
   private static final String CLASSIC_KEYS = "|max-priority|queue-mode";
   private static final String QUORUM_KEYS = "|delivery-limit|dead-letter-strategy";
 
+  private static final String OPERATOR_KEYS_OF_3_10 = "message-ttl|expires|max-length.*";
+
   /** RabbitMQ refuses a policy without keys. */
   private static final Map<String, Object> UNREACHED_LIMIT = Map.of("max-length", 1_000_000);
 
@@ -113,6 +115,9 @@ final class RabbitMqScenarios {
         // The judge cannot know how RabbitMQ breaks a tie, so ties have a check of their own.
         boolean canTie = action.text("pattern").equals("^q") && action.number("priority") == 1;
         Map<String, Object> keys = settings(action.table("definition"), ownKeys, bytes);
+        if (source == RabbitMqSource.RELEASE_3_10 && action.target().startsWith(Action.OPERATOR)) {
+          keys.keySet().removeIf(key -> !key.matches(OPERATOR_KEYS_OF_3_10));
+        }
         yield action.with(
             "definition",
             keys.isEmpty() ? UNREACHED_LIMIT : keys,

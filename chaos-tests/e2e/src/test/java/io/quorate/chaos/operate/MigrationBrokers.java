@@ -184,6 +184,10 @@ final class MigrationBrokers implements AutoCloseable {
    * no message for these harms.
    */
   JsonElement start() throws Exception {
+    // The plan advises this wait for an operator policy that was set a moment ago.
+    Await.isTrueWithin(
+        Duration.ofSeconds(20),
+        () -> plan().stream().noneMatch(harm -> harm.contains("up to ten seconds late")));
     JsonElement reply = request("accept_harm");
     assertThat(harms(reply))
         .allMatch(
