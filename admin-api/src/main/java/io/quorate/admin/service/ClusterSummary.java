@@ -135,7 +135,18 @@ public final class ClusterSummary {
         .filter(copy -> copy.getNode() == node && copy.getTotalBytes() > 0)
         .mapToLong(copy -> Math.max(0, copy.getTotalBytes() - copy.getSentBytes()))
         .findFirst()
-        .orElseGet(() -> status.shardBytes(shard.getId()));
+        .orElseGet(() -> (long) (status.shardBytes(shard.getId()) * missingShare(shard, node)));
+  }
+
+  /** Returns which part of the log a replica has yet to apply, which is little after a snapshot. */
+  static double missingShare(Shard shard, int node) {
+    long committed = 1;
+    long applied = 0;
+    for (Replica replica : shard.getReplicasList()) {
+      committed = Math.max(committed, replica.getCommitIndex());
+      applied = replica.getNode() == node ? Math.max(0, replica.getAppliedIndex()) : applied;
+    }
+    return Math.max(0, 1 - (double) applied / committed);
   }
 
   /** Whoever may read the status may see all queues, but the health pages are open to everyone. */

@@ -172,6 +172,7 @@ final class NodeCommand extends CommandGroup {
       root.printLine(reply, "node " + node + " is to be replaced" + Quorate.onlyPlanned(plan));
     }
     if (!plan) {
+      spec.commandLine().getOut().flush(); // or that line would follow the notes
       Notes notes = new Notes();
       GetStatusResponse after =
           await(wait, status -> notes.show(ReplacementProgress.findObstacle(status, node)));

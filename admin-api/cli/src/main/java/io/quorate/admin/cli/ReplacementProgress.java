@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 /** Tells from the status of a cluster how far the replacement of a node has come. Pure. */
 final class ReplacementProgress {
 
+  /** A copy begins by comparing files, and its rate says nothing then. */
+  private static final long LEAST_RATE = 1 << 20;
+
   private ReplacementProgress() {}
 
   /** Returns whether a successor has joined, so that the command has only to follow the rest. */
@@ -69,7 +72,13 @@ final class ReplacementProgress {
   private static String describeCopies(GetStatusResponse status) {
     int replicas = status.getReplicasToCopy();
     if (replicas == 0) {
-      return "the last steps remain";
+      // Only the replicas of reachable nodes are counted.
+      return status.getCopiesList().stream()
+          .map(Copy::getWaits)
+          .filter(reason -> !reason.isEmpty())
+          .findFirst()
+          .map(reason -> "the copy waits, since " + reason)
+          .orElse("no copy is under way");
     }
     long rate = status.getCopiesList().stream().mapToLong(Copy::getBytesPerSecond).sum();
     return "%d %s and %d MiB remain%s"
@@ -77,7 +86,7 @@ final class ReplacementProgress {
             replicas,
             replicas == 1 ? "replica" : "replicas",
             status.getBytesToCopy() >> 20,
-            rate == 0
+            rate < LEAST_RATE
                 ? ""
                 : ", about %s at %d MiB/s"
                     .formatted(

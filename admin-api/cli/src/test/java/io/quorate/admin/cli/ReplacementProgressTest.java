@@ -41,4 +41,18 @@ class ReplacementProgressTest {
     node.setState(NodeState.NODE_STATE_ACTIVE);
     assertThat(findObstacle()).isNull();
   }
+
+  @Test
+  void aCopyThatHasJustBegunGetsNoEstimate() {
+    node.setState(NodeState.NODE_STATE_FILLING);
+    status.setReplicasToCopy(1).setBytesToCopy(61L << 20).addCopiesBuilder().setBytesPerSecond(900);
+    assertThat(findObstacle()).endsWith("1 replica and 61 MiB remain");
+  }
+
+  @Test
+  void aSuccessorThatIsDownIsNamed() {
+    node.setState(NodeState.NODE_STATE_LEAVING);
+    status.addCopiesBuilder().setNode(4).setWaits("node 4 is unreachable");
+    assertThat(findObstacle()).endsWith("the copy waits, since node 4 is unreachable");
+  }
 }
