@@ -26,8 +26,8 @@ final class SettingsComparison {
   private static final String DELIVERY_LIMIT = "delivery-limit";
   private static final String DEFAULT_LIMIT =
       "RabbitMQ 3 sets no limit on the deliveries of a message, but Quorate drops or dead-letters it"
-          + " after 20, as RabbitMQ 4 does. Add the delivery-limit that you want to the queue's policy"
-          + " in RabbitMQ";
+          + " after 20, as RabbitMQ 4 does. In RabbitMQ, give the queue a policy with the"
+          + " delivery-limit that you want, such as 1000000 for practically none";
 
   /** The policies of one virtual host after the import. */
   private final class Host {

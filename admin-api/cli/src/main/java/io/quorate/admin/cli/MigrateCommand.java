@@ -295,13 +295,15 @@ final class MigrateCommand extends CommandGroup {
     DefinitionsCommand.print("Clients of RabbitMQ:", migration.getClientsList(), out);
     out.println();
     long ageSeconds = (System.currentTimeMillis() - migration.getReadAt()) / 1_000;
-    if (isRead && ageSeconds >= OLD_SECONDS) {
+    if (!isRead) {
+      out.printf("The figures of RabbitMQ have not been read yet.%n%n");
+    } else if (ageSeconds >= OLD_SECONDS) {
       out.printf("The figures of RabbitMQ's queues are %d s old.%n%n", ageSeconds);
     }
     List<MigratedQueue> active =
         migration.getQueuesList().stream().filter(MigrateCommand::isActive).toList();
     if (active.isEmpty()) {
-      out.println("No queue has messages or consumers.");
+      out.printf("No queue has messages or consumers%s.%n", isRead ? "" : " in Quorate");
       return;
     }
     new Table<>(active)
