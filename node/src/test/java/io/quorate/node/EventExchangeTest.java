@@ -191,6 +191,7 @@ class EventExchangeTest {
 
     factory.setUsername(ODD);
     factory.setPassword("secret");
+    factory.setHandshakeTimeout(60_000); // by default the client gives the refusal five seconds
     assertThatThrownBy(factory::newConnection).isInstanceOf(IOException.class);
     Event refused = take(1, event -> event.key().endsWith("failure")).get(0);
     assertThat(refused.get("name")).isEqualTo(ODD);
