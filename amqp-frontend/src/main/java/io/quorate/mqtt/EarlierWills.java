@@ -14,6 +14,7 @@ import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import java.util.List;
@@ -56,7 +57,7 @@ final class EarlierWills {
   private CompletableFuture<Boolean> settleQueue(String name, boolean isDue) {
     QueueDefinition queue = broker.catalog().queue(connection.owner().vhost(), name);
     connection.requireClaim();
-    if (queue == null || !queue.isInternal()) {
+    if (queue == null || queue.role() != QueueRole.WILL) {
       return CompletableFuture.completedFuture(true);
     }
     // From now on the earlier connection cannot publish the will: it is requeued with a delay.

@@ -3,6 +3,7 @@ package io.quorate.mqtt;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.RetainedExchange;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -50,7 +51,7 @@ final class RetainedMessages {
   /** Null if nothing was ever retained in the virtual host. */
   @Nullable RetainedIndex index(String vhost) {
     QueueDefinition queue = broker.catalog().queue(vhost, NAME);
-    return queue == null || !queue.isInternal()
+    return queue == null || queue.role() != QueueRole.RETAINED
         ? null
         : indexes.compute(
             vhost,

@@ -5,9 +5,9 @@ import io.quorate.frontend.core.FrontendContext;
 import io.quorate.frontend.message.MqttFormat;
 import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.access.Access;
@@ -88,9 +88,7 @@ final class RevokedWills {
   }
 
   private static boolean isWillOfUser(QueueDefinition queue) {
-    return queue.name().startsWith(InternalQueues.MQTT_WILL)
-        && queue.isInternal()
-        && queue.arguments().containsKey(USER);
+    return queue.role() == QueueRole.WILL && queue.arguments().containsKey(USER);
   }
 
   private CompletableFuture<Void> checkRest(Iterator<QueueDefinition> wills, Executor thread) {

@@ -11,7 +11,6 @@ import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RetainedExchange;
 import io.quorate.raftqueue.api.access.QueueDeclarations.Declared;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
@@ -33,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class Session {
 
   /** As RabbitMQ names the queues of its sessions. */
-  private static final String PREFIX = RetainedExchange.SESSION_PREFIX;
+  private static final String PREFIX = InternalQueues.MQTT_SESSION;
 
   private static final String SUFFIX = "qos1";
 

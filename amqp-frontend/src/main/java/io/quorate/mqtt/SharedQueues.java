@@ -6,6 +6,7 @@ import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.DeleteCondition;
+import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.access.ExclusiveAccess;
@@ -28,7 +29,7 @@ import java.util.stream.Stream;
  */
 final class SharedQueues {
 
-  private static final String PREFIX = "mqtt-share-";
+  private static final String PREFIX = InternalQueues.MQTT_SHARED;
   private static final String EXPIRES = "x-expires";
 
   /**

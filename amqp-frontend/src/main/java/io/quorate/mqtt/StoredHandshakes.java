@@ -18,6 +18,7 @@ import io.quorate.raftqueue.api.Messages;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import java.nio.ByteBuffer;
@@ -198,7 +199,7 @@ final class StoredHandshakes {
   private static @Nullable QueueDefinition find(MqttConnection connection, String name) {
     QueueDefinition found =
         connection.context().broker().catalog().queue(connection.owner().vhost(), name);
-    return found != null && found.isInternal() ? found : null;
+    return found != null && found.role() == QueueRole.PACKET_IDS ? found : null;
   }
 
   /** The queue of a session that ends; null if it has none. */
@@ -225,7 +226,7 @@ final class StoredHandshakes {
 
   private void consume(QueueDefinition found) {
     connection.requireClaim(); // the consumer would take over from the client's next connection
-    if (!found.isInternal()) {
+    if (found.role() != QueueRole.PACKET_IDS) {
       throw new MqttException(
           ReasonCode.UNSPECIFIED_ERROR,
           "cannot keep packet ids in '%s': expected an internal queue, got an ordinary one",

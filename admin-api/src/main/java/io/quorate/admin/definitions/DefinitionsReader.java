@@ -1,5 +1,6 @@
 package io.quorate.admin.definitions;
 
+import io.quorate.raftqueue.api.QueueRole;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParseException;
@@ -395,7 +396,7 @@ final class DefinitionsReader {
       report.addWarning(text + " is left out: a client declares it when it needs it");
       return;
     }
-    if (InternalQueues.includes(name, queue.arguments())) {
+    if (!QueueRole.of(name, queue.arguments()).has(QueueRole.Rule.IS_EXPORTED)) {
       report.addWarning(text + INTERNAL);
       return;
     }

@@ -11,6 +11,7 @@ import io.quorate.raftqueue.api.PasswordHash;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
@@ -280,7 +281,7 @@ final class DefinitionsWriter {
     return queue != null
         && !queue.exclusive()
         && !queue.name().startsWith(RESERVED)
-        && !queue.isInternal();
+        && queue.has(QueueRole.Rule.IS_EXPORTED);
   }
 
   private boolean isExported(BindingDefinition binding) {

@@ -31,6 +31,7 @@ import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.PasswordHash;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
@@ -346,7 +347,7 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
       DeleteVhostRequest request, Replies.Call call) {
     List<QueueDefinition> queues =
         broker.catalog().queues(request.getName()).stream()
-            .filter(queue -> !queue.isClaim())
+            .filter(queue -> queue.has(QueueRole.Rule.IS_COUNTED))
             .toList();
     DeleteVhostResponse.Builder response =
         DeleteVhostResponse.newBuilder()

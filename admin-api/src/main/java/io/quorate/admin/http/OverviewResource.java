@@ -1,5 +1,6 @@
 package io.quorate.admin.http;
 
+import io.quorate.raftqueue.api.QueueRole;
 import static io.quorate.admin.service.Right.MANAGEMENT;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -120,7 +121,7 @@ record OverviewResource(Services services, LocalNode node, History history)
   }
 
   private List<QueueDefinition> countedQueues(Call call) {
-    return services.queuesVisibleTo(call.user()).stream().filter(one -> !one.isClaim()).toList();
+    return services.queuesVisibleTo(call.user()).stream().filter(one -> one.has(QueueRole.Rule.IS_COUNTED)).toList();
   }
 
   private OverviewView describe(Call call, Collection<NodeUsage> nodes, QueueStats queues) {

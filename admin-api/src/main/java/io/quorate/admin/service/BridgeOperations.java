@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.Messages;
 import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.UserDefinition;
@@ -241,7 +242,7 @@ public final class BridgeOperations {
           Reason.PRECONDITION_FAILED,
           "'%s' is a stream, which keeps its messages; use 'quorate stream replay'"
               .formatted(from));
-    } else if (source.isInternal()) {
+    } else if (!source.has(QueueRole.Rule.IS_REPAIRED)) {
       throw new RefusedException(
           Reason.PRECONDITION_FAILED,
           "the broker keeps its own state in queue '%s'".formatted(from));

@@ -7,6 +7,7 @@ import com.google.gson.reflect.TypeToken;
 import io.quorate.admin.definitions.Definitions;
 import io.quorate.admin.definitions.ImportReport;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.admin.Migrations;
@@ -104,9 +105,7 @@ public record MigrationControl(Services services) {
         services.catalog().queues().stream()
             .filter(
                 queue ->
-                    !queue.isInternal()
-                        && !queue.isRemnant()
-                        && state.vhosts().contains(queue.vhost()))
+                    queue.has(QueueRole.Rule.IS_MIGRATED) && state.vhosts().contains(queue.vhost()))
             .toList();
     var reports = services.reports().all(REPORT, statsMs).thenApply(MigrationControl::decode);
     var bridges = services.bridges().statusOfAll();

@@ -4,6 +4,7 @@ import io.quorate.admin.service.QueueStatsCollector.Figures;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
@@ -196,7 +197,7 @@ public final class QueueFilter {
 
   /** Whether a queue is among those that are searched: of users, or of the broker. */
   public boolean isInScope(QueueDefinition queue) {
-    return queue.isInternal() == isForInternal;
+    return queue.has(QueueRole.Rule.IS_LISTED) != isForInternal;
   }
 
   /** Whether the definition of a queue is as wanted. */

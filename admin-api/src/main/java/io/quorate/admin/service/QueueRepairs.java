@@ -2,6 +2,7 @@ package io.quorate.admin.service;
 
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.Repair;
@@ -100,7 +101,8 @@ public record QueueRepairs(Services services, UserDefinition user, String vhost,
               require(
                   queue.queueType().givesMessagesUp(),
                   "expected a queue, got a stream: " + ofStream);
-              require(!queue.isInternal(), "the broker keeps its own state in it");
+              require(
+                  queue.has(QueueRole.Rule.IS_REPAIRED), "the broker keeps its own state in it");
               return ExclusiveAccess.require(queue, null);
             });
   }

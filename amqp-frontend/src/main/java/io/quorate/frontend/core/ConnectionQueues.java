@@ -2,6 +2,7 @@ package io.quorate.frontend.core;
 
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.access.QueueDeclarations;
 import io.quorate.raftqueue.api.access.QueueDeclarations.Declared;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
@@ -59,7 +60,7 @@ public final class ConnectionQueues {
     }
     return declaration.thenApply(
         declared -> {
-          if (!declared.queue().isClaim()) {
+          if (declared.queue().has(QueueRole.Rule.IS_COUNTED)) {
             metrics.queueDeclared(declared.isNew());
           }
           return declared;

@@ -9,6 +9,7 @@ import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
 import java.util.List;
@@ -36,7 +37,7 @@ final class DefinitionEvents {
     boolean exists = change.after() != null;
     String verb = exists ? ".created" : ".deleted";
     Object subject = exists ? change.after() : change.before();
-    if (subject instanceof QueueDefinition queue && !queue.isInternal()) {
+    if (subject instanceof QueueDefinition queue && queue.has(QueueRole.Rule.IS_LISTED)) {
       add(queue(queue, exists));
     } else if (subject instanceof ExchangeDefinition one && !InternalQueues.isOwnExchange(one)) {
       add(exchange(one, exists));

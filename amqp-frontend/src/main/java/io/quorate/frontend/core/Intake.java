@@ -13,7 +13,6 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.Completion;
 import io.quorate.raftqueue.api.CurrentCatalog;
-import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.Outcome;
@@ -21,10 +20,10 @@ import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueDetails;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
-import io.quorate.raftqueue.api.TransitQueue;
 import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.access.ExclusiveAccess;
 import io.quorate.raftqueue.settings.SettingValues;
@@ -142,14 +141,14 @@ public final class Intake {
   public QueueDefinition target(Access access, String name) {
     requireRight(access, name);
     QueueDefinition queue = broker.catalog().queue(vhost, name);
-    if (queue == null || queue.isRemnant()) {
+    if (queue == null || queue.role() == QueueRole.REMNANT) {
       throw RefusedException.noQueue(name, vhost);
-    } else if (purpose.has(Rule.SPARES_MQTT) && InternalQueues.isOfMqtt(name, queue.arguments())) {
+    } else if (purpose.has(Rule.SPARES_MQTT) && !queue.has(QueueRole.Rule.IS_OPEN_BY_NAME)) {
       throw new RefusedException(
           Reason.ACCESS_REFUSED, "only the broker fills queue '%s'".formatted(name));
     } else if (!purpose.has(Rule.FILLS_QUEUE)) {
       return queue;
-    } else if (queue.isInternal() || TransitQueue.source(queue.arguments()) != null) {
+    } else if (!queue.has(QueueRole.Rule.IS_FILLED)) {
       throw new RefusedException(
           Reason.PRECONDITION_FAILED, "only the broker fills queue '%s'".formatted(name));
     }

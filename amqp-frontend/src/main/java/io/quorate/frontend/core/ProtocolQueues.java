@@ -14,8 +14,8 @@ import io.quorate.raftqueue.api.ExtraRoom;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.TransitQueue;
 import io.quorate.raftqueue.api.access.VhostOperations;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +39,7 @@ public final class ProtocolQueues {
    * reader would take the messages of another queue, without a right for that one.
    */
   public static QueueDefinition requireNoTransit(QueueDefinition found) {
-    if (TransitQueue.source(found.arguments()) != null) {
+    if (found.role() == QueueRole.TRANSIT) {
       throw Refusals.refusal(
           RefusedException.Reason.ACCESS_REFUSED,
           "cannot use queue '%s' in vhost '%s': expected an ordinary queue, got a transit queue",

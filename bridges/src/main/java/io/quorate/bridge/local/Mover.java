@@ -15,6 +15,7 @@ import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.CurrentCatalog;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
@@ -115,7 +116,7 @@ public final class Mover implements Work {
       CurrentCatalog current, QueueDefinition source) {
     sender = end.sender(current);
     sender.access().readQueue(source.name());
-    if (!source.queueType().givesMessagesUp() || source.isInternal()) {
+    if (!source.queueType().givesMessagesUp() || !source.has(QueueRole.Rule.IS_REPAIRED)) {
       throw new RefusedException(
           Reason.COMMAND_INVALID, "the messages of '%s' cannot be moved".formatted(source.name()));
     }

@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.api.admin.Migrations.Phase;
@@ -267,7 +268,7 @@ final class Leftovers {
     for (QueueDefinition queue : catalog.queues()) {
       Topology.Queue seen = surveyed.queues().get(queue.name());
       if (queue.vhost().equals(vhost)
-          && (seen == null || seen.isTemporary() || queue.isRemnant())) {
+          && (seen == null || seen.isTemporary() || !queue.has(QueueRole.Rule.IS_MIGRATED))) {
         return true;
       }
     }

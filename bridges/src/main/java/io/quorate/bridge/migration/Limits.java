@@ -4,6 +4,7 @@ import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.ExtraRoom;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueStats;
 import java.io.IOException;
@@ -74,7 +75,8 @@ record Limits(QuorateSide quorate) {
         catalog.queues().stream()
             .filter(
                 queue ->
-                    !queue.isRemnant() && !ExtraRoom.of(queue.arguments()).equals(ExtraRoom.NONE))
+                    queue.has(QueueRole.Rule.IS_MIGRATED)
+                        && !ExtraRoom.of(queue.arguments()).equals(ExtraRoom.NONE))
             .toList();
     Map<Long, QueueStats> all = quorate.stats(widened, REPLY_SECONDS);
     for (QueueDefinition queue : widened) {

@@ -5,7 +5,7 @@ import io.quorate.bridge.net.BridgeUri;
 import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.RetainedExchange;
+import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.admin.Bridges;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -178,7 +178,7 @@ final class Obstacles {
   }
 
   private static boolean isSession(String queue) {
-    return queue.startsWith(RetainedExchange.SESSION_PREFIX);
+    return queue.startsWith(InternalQueues.MQTT_SESSION);
   }
 
   private static List<String> clients(List<String> addresses) {

@@ -11,8 +11,8 @@ import io.quorate.raftqueue.api.MessageEvent;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueDetails;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.QueueStats;
-import io.quorate.raftqueue.api.TransitQueue;
 import io.quorate.raftqueue.api.access.QueueDeclarations;
 import java.io.IOException;
 import java.util.HashMap;
@@ -41,9 +41,7 @@ record QuorateSide(Broker broker) implements Side {
   List<QueueDefinition> queues(List<String> vhosts) {
     Set<String> chosen = Set.copyOf(vhosts);
     return broker.catalog().queues().stream()
-        .filter(
-            queue -> chosen.contains(queue.vhost()) && !queue.isInternal() && !queue.isRemnant())
-        .filter(queue -> TransitQueue.source(queue.arguments()) == null)
+        .filter(queue -> chosen.contains(queue.vhost()) && queue.has(QueueRole.Rule.IS_MIGRATED))
         .toList();
   }
 

@@ -13,6 +13,7 @@ import io.quorate.mqtt.protocol.Publish;
 import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CurrentCatalog;
+import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.PeekResult;
@@ -58,8 +59,7 @@ record RetainedTopics(Context context, Migration migration) {
         copy(
             here.getKey(),
             Stream.concat(remote.bindings().stream(), here.getValue().bindings().stream())
-                .filter(
-                    binding -> binding.destination().startsWith(RetainedExchange.SESSION_PREFIX))
+                .filter(binding -> binding.destination().startsWith(InternalQueues.MQTT_SESSION))
                 .map(binding -> Topics.swap(binding.routingKey()))
                 .filter(Topics::isName)
                 .collect(Collectors.toCollection(TreeSet::new)));

@@ -3,6 +3,7 @@ package io.quorate.node.metrics;
 import io.quorate.node.metrics.RabbitMqMetrics.Row;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.system.PlainText;
@@ -146,7 +147,7 @@ final class EachQueueMetrics {
   }
 
   private void keep(QueueDefinition queue, @Nullable QueueStats stats) {
-    if (stats != null && !queue.isClaim()) {
+    if (stats != null && queue.has(QueueRole.Rule.IS_COUNTED)) {
       table.put(
           queue, new Figures(stats.ready(), stats.unacked(), stats.consumers(), stats.bytes()));
     }

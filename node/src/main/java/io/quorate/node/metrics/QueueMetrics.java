@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.system.PlainText;
@@ -250,7 +251,7 @@ public final class QueueMetrics implements AutoCloseable {
     long after = windows.getOrDefault(shard, 0L);
     for (int ends = 0; found.size() < size && ends < 2; ) {
       List<QueueDefinition> next = broker.catalog().queuesOf(shard, after, size - found.size());
-      next.stream().filter(queue -> !queue.isClaim()).forEach(found::add);
+      next.stream().filter(queue -> queue.has(QueueRole.Rule.IS_COUNTED)).forEach(found::add);
       after = next.isEmpty() ? 0 : next.get(next.size() - 1).ref().id();
       ends += next.isEmpty() ? 1 : 0;
     }

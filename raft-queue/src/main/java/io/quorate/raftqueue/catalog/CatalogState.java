@@ -23,6 +23,7 @@ import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.Remnant;
 import io.quorate.raftqueue.api.TransitQueue;
@@ -285,7 +286,9 @@ final class CatalogState {
 
   private @Nullable QueueDestination queue(long id, boolean isRemnant) {
     QueueDestination queue = queues.get(id);
-    return queue != null && queue.definition().isRemnant() == isRemnant ? queue : null;
+    return queue != null && (queue.definition().role() == QueueRole.REMNANT) == isRemnant
+        ? queue
+        : null;
   }
 
   private CommandResult leaveRemnant(@Nullable QueueDestination queue) {

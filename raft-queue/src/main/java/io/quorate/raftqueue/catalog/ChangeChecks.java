@@ -7,11 +7,12 @@ import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.BrokerObserver;
 import io.quorate.raftqueue.api.Catalog.Effect;
 import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.InternalQueues;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.Release;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -78,8 +79,8 @@ final class ChangeChecks {
   private long maxBytes(CatalogChange change) {
     boolean hasReserve =
         change instanceof CatalogChange.DeclareQueue c
-            && (InternalQueues.hasWill(c.name(), c.arguments())
-                || InternalQueues.hasPacketIds(c.name(), c.arguments()));
+            && Set.of(QueueRole.WILL, QueueRole.PACKET_IDS)
+                .contains(QueueRole.of(c.name(), c.arguments()));
     return hasReserve ? maxBytes + Math.min(maxBytes / 8, Long.MAX_VALUE - maxBytes) : maxBytes;
   }
 

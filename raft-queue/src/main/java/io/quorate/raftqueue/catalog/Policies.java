@@ -6,9 +6,9 @@ import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueArgument;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueType;
-import io.quorate.raftqueue.api.TransitQueue;
 import io.quorate.raftqueue.catalog.PolicyIndex.Match;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import java.util.ArrayList;
@@ -251,9 +251,7 @@ final class Policies {
   }
 
   private List<Match> matches(QueueDefinition queue, boolean operator, int max) {
-    if (byName.size() == 0
-        || queue.isInternal()
-        || TransitQueue.source(queue.arguments()) != null) {
+    if (byName.size() == 0 || !queue.has(QueueRole.Rule.HAS_POLICIES)) {
       return List.of();
     }
     QueueType type = QueueType.of(queue.arguments());
@@ -302,7 +300,7 @@ final class Policies {
   private static Map<String, Object> keysFor(
       QueueDefinition queue, @Nullable PolicyDefinition policy) {
     Map<String, Object> keys = policy == null ? Map.of() : policy.settings();
-    if (TransitQueue.isEndMarker(queue.name())) {
+    if (!queue.has(QueueRole.Rule.EXPIRES_BY_POLICY)) {
       keys = new HashMap<>(keys);
       keys.remove(QueueArgument.EXPIRES.policyKey());
     }

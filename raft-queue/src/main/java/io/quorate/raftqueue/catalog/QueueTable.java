@@ -3,6 +3,7 @@ package io.quorate.raftqueue.catalog;
 import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.TransitQueue;
 import io.quorate.raftqueue.catalog.routing.QueueDestination;
 import java.util.ArrayList;
@@ -77,7 +78,8 @@ final class QueueTable {
     }
     byShard.computeIfAbsent(definition.ref().shard(), key -> new TreeMap<>()).put(id, queue);
     byName.put(Name.of(definition), queue);
-    counts.merge(definition.ref().shard(), definition.isClaim() ? 0 : 1, Integer::sum);
+    counts.merge(
+        definition.ref().shard(), definition.has(QueueRole.Rule.IS_COUNTED) ? 1 : 0, Integer::sum);
   }
 
   /** The queue has another shard than in {@code before}. */
@@ -115,7 +117,8 @@ final class QueueTable {
     }
     of(definition.ref().shard()).remove(definition.ref().id());
     byName.remove(Name.of(definition));
-    counts.merge(definition.ref().shard(), definition.isClaim() ? 0 : -1, Integer::sum);
+    counts.merge(
+        definition.ref().shard(), definition.has(QueueRole.Rule.IS_COUNTED) ? -1 : 0, Integer::sum);
   }
 
   private NavigableMap<Long, QueueDestination> of(int shard) {

@@ -4,10 +4,10 @@ import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.CatalogChange.DeclareQueue;
 import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueMove;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.pattern.NamePattern;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
@@ -85,11 +85,11 @@ final class Validity {
     if (!(change instanceof DeclareQueue c)) {
       return 0;
     }
-    if (InternalQueues.includes(c.name(), c.arguments())) {
+    if (!QueueRole.of(c.name(), c.arguments()).has(QueueRole.Rule.IS_LIMITED)) {
       return Integer.MAX_VALUE;
     }
     Vhost vhost = state.vhosts().get(c.vhost());
-    return vhost == null ? 0 : vhost.routes().mqttQueueCount();
+    return vhost == null ? 0 : vhost.routes().unlimitedCount();
   }
 
   private static @Nullable Refused refusal(CatalogChange change, CatalogState state) {

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.cluster;
 import io.quorate.link.v1.CatalogRequest;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.shard.ShardReplica;
@@ -30,7 +31,8 @@ final class CatalogEvents implements CatalogReplica.Callbacks {
   }
 
   void onQueueDeleted(QueueDefinition queue) {
-    if (!queue.isClaim() && member.links.ledGroups().contains(queue.ref().shard())) {
+    if (queue.has(QueueRole.Rule.IS_COUNTED)
+        && member.links.ledGroups().contains(queue.ref().shard())) {
       deletedQueues.incrementAndGet();
     }
     ShardReplica replica = member.replicas.get(queue.ref().shard());

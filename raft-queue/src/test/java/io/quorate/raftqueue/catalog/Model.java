@@ -81,11 +81,12 @@ final class Model {
     } else if (change instanceof PutQueueArguments c) {
       return putArguments(c);
     } else if (change instanceof DeleteQueue c) {
-      return deleteQueues(q -> q.ref().id() == c.id() && !q.isRemnant());
+      return deleteQueues(q -> q.ref().id() == c.id() && q.role() != QueueRole.REMNANT);
     } else if (change instanceof CatalogChange.DeleteRemnant c) {
-      return deleteQueues(q -> q.ref().id() == c.id() && q.isRemnant());
+      return deleteQueues(q -> q.ref().id() == c.id() && q.role() == QueueRole.REMNANT);
     } else if (change instanceof CatalogChange.LeaveRemnant c) {
-      queues.replaceAll(q -> q.ref().id() == c.id() && !q.isRemnant() ? Remnant.of(q) : q);
+      queues.replaceAll(
+          q -> q.ref().id() == c.id() && q.role() != QueueRole.REMNANT ? Remnant.of(q) : q);
       prune();
       return "done";
     } else if (change instanceof DeleteReplacedQueue c) {
@@ -249,7 +250,7 @@ final class Model {
 
   private String putArguments(PutQueueArguments c) {
     for (int i = 0; i < queues.size(); i++) {
-      if (queues.get(i).ref().id() == c.id() && !queues.get(i).isRemnant()) {
+      if (queues.get(i).ref().id() == c.id() && queues.get(i).role() != QueueRole.REMNANT) {
         if (Objects.equals(integer(c.arguments().get("x-expires")), 0L)) {
           return "PRECONDITION_FAILED";
         }
@@ -272,7 +273,7 @@ final class Model {
 
   private String deleteLost(long id) {
     for (QueueDefinition queue : List.copyOf(queues)) {
-      if (queue.ref().id() == id && !queue.isRemnant()) {
+      if (queue.ref().id() == id && queue.role() != QueueRole.REMNANT) {
         queues.remove(queue);
         deleted.add(id);
         edges.removeIf(

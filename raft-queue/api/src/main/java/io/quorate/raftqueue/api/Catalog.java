@@ -43,7 +43,7 @@ public interface Catalog extends QueuePlaces {
 
   /** The queues that figures count: a client that only connects has made none. */
   default List<QueueDefinition> countedQueues() {
-    return queues().stream().filter(queue -> !queue.isClaim()).toList();
+    return queues().stream().filter(queue -> queue.has(QueueRole.Rule.IS_COUNTED)).toList();
   }
 
   /** How many of the {@link #countedQueues} some shards have. */
@@ -169,7 +169,7 @@ public interface Catalog extends QueuePlaces {
   default boolean isInternal(BindingDefinition binding) {
     if (binding.source().isEmpty()) {
       QueueDefinition queue = queue(binding.vhost(), binding.destination());
-      return queue != null && queue.isInternal();
+      return queue != null && !queue.has(QueueRole.Rule.IS_LISTED);
     }
     return InternalQueues.isOwnExchange(exchange(binding.vhost(), binding.source()))
         && InternalQueues.retainedBindings(binding.vhost()).contains(binding);

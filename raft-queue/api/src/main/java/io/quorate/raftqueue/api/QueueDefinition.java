@@ -37,9 +37,22 @@ public record QueueDefinition(
     return QueueType.STREAM.label().equals(arguments.get("x-queue-type"));
   }
 
-  /** Whether it only holds the id of an MQTT client. Figures of queues leave it out. */
-  public boolean isClaim() {
-    return name.startsWith(InternalQueues.MQTT_CLIENT);
+  /** What the queue is for. */
+  public QueueRole role() {
+    return QueueRole.of(name, arguments);
+  }
+
+  /** Whether its role has a rule. */
+  public boolean has(QueueRole.Rule rule) {
+    return role().has(rule);
+  }
+
+  /**
+   * The name of the queue whose messages it has: the source of a transit queue, the deleted queue
+   * of a remnant, or else its own.
+   */
+  public String source() {
+    return Objects.requireNonNullElse(TransitQueue.source(arguments), declaredName());
   }
 
   /**
@@ -48,7 +61,7 @@ public record QueueDefinition(
    * message with that id for a duplicate (MQTT-4.3.3-7).
    */
   public boolean leavesExpiryToConsumer() {
-    return RetainedExchange.isSession(this);
+    return role() == QueueRole.MQTT_SESSION;
   }
 
   /**
@@ -56,22 +69,12 @@ public record QueueDefinition(
    * its expiry publishes it, and its retry delay is the Will Delay Interval (MQTT-3.1.3-9).
    */
   public boolean canExpireBeforeRetry() {
-    return !InternalQueues.hasWill(name, arguments);
-  }
-
-  /** Whether the broker keeps its own state in it: see {@link InternalQueues}. */
-  public boolean isInternal() {
-    return InternalQueues.includes(name, arguments);
-  }
-
-  /** Whether it is the {@link Remnant} of a deleted queue. */
-  public boolean isRemnant() {
-    return Remnant.formerName(this) != null;
+    return role() != QueueRole.WILL;
   }
 
   /** The name for policies and for the headers of dead letters, which a {@link Remnant} keeps. */
   public String declaredName() {
-    return Objects.requireNonNullElse(Remnant.formerName(this), name);
+    return Objects.requireNonNullElse(Remnant.formerName(name, arguments), name);
   }
 
   public QueueType queueType() {

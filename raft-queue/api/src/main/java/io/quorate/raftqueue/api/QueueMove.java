@@ -39,14 +39,13 @@ public record QueueMove(
     if (queue.isStream()) {
       return "it is a stream, whose segments are not in the log of its shard";
     }
-    if (queue.isInternal()) {
-      return "the broker keeps its own state in it";
+    if (!queue.has(QueueRole.Rule.IS_MOVED)) {
+      return queue.role() == QueueRole.TRANSIT
+          ? "it is the transit queue of a bridge, and stays beside its source"
+          : "the broker keeps its own state in it";
     }
     if (queue.autoDelete()) {
       return "it is auto-delete, and the other shard could take a late consumer for a lost one";
-    }
-    if (TransitQueue.source(queue.arguments()) != null) {
-      return "it is the transit queue of a bridge, and stays beside its source";
     }
     return bridgeObstacle(queue, transitQueues);
   }

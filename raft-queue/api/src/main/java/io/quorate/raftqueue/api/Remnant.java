@@ -20,11 +20,9 @@ public final class Remnant {
 
   private Remnant() {}
 
-  /** The broker deletes its own queues to take their letters back, such as a will. */
+  /** Whether a queue has a remnant if it is deleted with dead letters. */
   public static boolean isPossible(QueueDefinition queue) {
-    return !queue.isStream()
-        && !queue.isInternal()
-        && TransitQueue.source(queue.arguments()) == null;
+    return !queue.isStream() && queue.has(QueueRole.Rule.LEAVES_REMNANT);
   }
 
   public static QueueDefinition of(QueueDefinition deleted) {
@@ -43,10 +41,9 @@ public final class Remnant {
   }
 
   /** Null unless the queue is a remnant. */
-  static @Nullable String formerName(QueueDefinition queue) {
-    return queue.name().startsWith(PREFIX)
-            && queue.arguments().get(FORMER_NAME) instanceof String name
-        ? name
+  static @Nullable String formerName(String name, Map<String, ?> arguments) {
+    return name.startsWith(PREFIX) && arguments.get(FORMER_NAME) instanceof String former
+        ? former
         : null;
   }
 }

@@ -18,9 +18,6 @@ public final class RetainedExchange {
   /** The name of the exchange and of the queue. */
   public static final String NAME = InternalQueues.MQTT_RETAINED;
 
-  /** The prefix of the queue of an MQTT session. */
-  public static final String SESSION_PREFIX = "mqtt-subscription-";
-
   /** The queue drops the oldest retained message beyond this number of topics. */
   public static final int MAX_TOPICS = 1_000_000;
 
@@ -61,9 +58,8 @@ public final class RetainedExchange {
         || ((flags & RETAIN) != 0 && message.getBody().isEmpty());
   }
 
-  /** Whether it is the queue of an MQTT session. */
-  public static boolean isSession(@Nullable QueueDefinition queue) {
-    return queue != null && queue.name().startsWith(SESSION_PREFIX);
+  private static boolean isSession(@Nullable QueueDefinition queue) {
+    return queue != null && queue.role() == QueueRole.MQTT_SESSION;
   }
 
   /** Declares the exchange, the queue and the bindings, unless this node knows them all. */

@@ -56,7 +56,7 @@ public final class TransitQueue {
   }
 
   /** Whether a queue is named like one that {@linkplain #END ends} a bridge's transit queue. */
-  public static boolean isEndMarker(String name) {
+  static boolean isEndMarker(String name) {
     return name.endsWith(END) && END_MARKER.matcher(name).matches();
   }
 
@@ -76,6 +76,6 @@ public final class TransitQueue {
     return source.ref().replicated()
         && !source.autoDelete()
         && !source.type().equals("stream")
-        && source(source.arguments()) == null;
+        && source.role() != QueueRole.TRANSIT;
   }
 }

@@ -1,8 +1,7 @@
 package io.quorate.raftqueue.catalog.routing;
 
-import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.TransitQueue;
+import io.quorate.raftqueue.api.QueueRole;
 import java.util.List;
 
 /**
@@ -13,16 +12,14 @@ public final class QueueDestination implements Destination {
 
   private static final Routes NOWHERE = new Routes(List.of(), List.of());
 
-  private final boolean isTransit;
   private volatile QueueDefinition definition;
   private volatile Routes routes;
-  private volatile boolean isOfMqtt;
+  private volatile QueueRole role;
 
   public QueueDestination(QueueDefinition definition) {
-    this.isTransit = TransitQueue.source(definition.arguments()) != null;
     this.definition = definition;
     this.routes = new Routes(List.of(definition.ref()), List.of());
-    this.isOfMqtt = InternalQueues.isOfMqtt(definition.name(), definition.arguments());
+    this.role = definition.role();
   }
 
   public QueueDefinition definition() {
@@ -33,16 +30,12 @@ public final class QueueDestination implements Destination {
     if (!changed.ref().equals(definition.ref())) {
       routes = new Routes(List.of(changed.ref()), List.of());
     }
-    isOfMqtt = InternalQueues.isOfMqtt(changed.name(), changed.arguments());
+    role = changed.role();
     definition = changed;
   }
 
-  /**
-   * What enters the internal queues of MQTT becomes a retained message or a will. The right to
-   * publish to the default exchange must not give the right to publish to their topics.
-   */
   boolean hasDefaultBinding() {
-    return !isOfMqtt;
+    return role.has(QueueRole.Rule.IS_OPEN_BY_NAME);
   }
 
   @Override
@@ -61,7 +54,7 @@ public final class QueueDestination implements Destination {
    */
   @Override
   public Routes routes() {
-    return isTransit ? NOWHERE : routes;
+    return role.has(QueueRole.Rule.IS_BOUND) ? routes : NOWHERE;
   }
 
   @Override

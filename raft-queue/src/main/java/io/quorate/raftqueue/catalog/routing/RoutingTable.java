@@ -4,6 +4,7 @@ import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.KeyHeaders;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.RoutedMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -38,7 +39,7 @@ public final class RoutingTable {
 
   private final LongConsumer onMemory;
   private int queueCount;
-  private int mqttQueueCount;
+  private int unlimitedCount;
   private final ConcurrentHashMap<String, QueueDestination> queues = new ConcurrentHashMap<>();
   private final ConcurrentHashMap<String, ExchangeNode> exchanges = new ConcurrentHashMap<>();
 
@@ -79,9 +80,9 @@ public final class RoutingTable {
     return queueCount;
   }
 
-  /** The internal queues of MQTT among those of {@link #queueCount}. */
-  public int mqttQueueCount() {
-    return mqttQueueCount;
+  /** How many of those of {@link #queueCount} the limit of queues leaves out. */
+  public int unlimitedCount() {
+    return unlimitedCount;
   }
 
   /** In no order. */
@@ -115,8 +116,11 @@ public final class RoutingTable {
 
   private void count(QueueDestination queue, int sign) {
     Map<String, Object> arguments = queue.definition().arguments();
-    queueCount += isReplyQueue(queue.name()) ? 0 : sign;
-    mqttQueueCount += InternalQueues.isOfMqtt(queue.name(), arguments) ? sign : 0;
+    if (!isReplyQueue(queue.name())) {
+      queueCount += sign;
+      unlimitedCount += queue.definition().has(QueueRole.Rule.IS_LIMITED) ? 0 : sign;
+    }
+
     onMemory.accept(sign * memory(queue.name(), arguments));
     countKeyHeader(arguments, sign);
   }

@@ -11,8 +11,8 @@ import io.quorate.raftqueue.api.ClusterId;
 import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.Release;
-import io.quorate.raftqueue.api.RetainedExchange;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
@@ -207,9 +207,9 @@ public final class BackupRestore {
   private static List<CatalogChange> forgetPacketIds(Catalog saved) {
     List<CatalogChange> changes = new ArrayList<>();
     for (QueueDefinition queue : saved.queues()) {
-      if (InternalQueues.hasPacketIds(queue.name(), queue.arguments())) {
+      if (queue.role() == QueueRole.PACKET_IDS) {
         changes.add(new CatalogChange.DeleteQueue(queue.ref().id()));
-      } else if (RetainedExchange.isSession(queue) && queue.durable() && !queue.isRemnant()) {
+      } else if (queue.role() == QueueRole.MQTT_SESSION && queue.durable()) {
         Map<String, Object> arguments = new HashMap<>(queue.arguments());
         arguments.put(InternalQueues.MQTT_RESTORED, true);
         changes.add(new CatalogChange.PutQueueArguments(queue.ref().id(), arguments));

@@ -31,6 +31,7 @@ import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.PublisherBudget;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
@@ -471,7 +472,7 @@ public final class ClusterBroker implements Broker {
   private CompletableFuture<Void> deleteQueuesWithLetters(String owner, @Nullable String user) {
     return CompletableFuture.allOf(
         catalog.catalog().queuesOwnedBy(owner).stream()
-            .filter(queue -> !queue.isInternal())
+            .filter(queue -> queue.role() != QueueRole.WILL)
             .map(queue -> deleteIfItMayOwe(queue.ref(), user))
             .toArray(CompletableFuture<?>[]::new));
   }

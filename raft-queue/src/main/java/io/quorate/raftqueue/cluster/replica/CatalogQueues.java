@@ -4,6 +4,7 @@ import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.QueueArgument;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.catalog.LocalCatalog;
@@ -120,7 +121,7 @@ public final class CatalogQueues implements QueueDefinitions {
   @Override
   public void delete(long queueId, @Nullable String user) {
     QueueDefinition queue = catalog.queue(queueId);
-    boolean isRemnant = queue != null && queue.isRemnant();
+    boolean isRemnant = queue != null && queue.role() == QueueRole.REMNANT;
     replica
         .changeCatalog(
             isRemnant

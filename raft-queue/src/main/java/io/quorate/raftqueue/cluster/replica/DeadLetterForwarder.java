@@ -16,6 +16,7 @@ import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.Remnant;
@@ -134,7 +135,7 @@ public final class DeadLetterForwarder {
   }
 
   private boolean isRetainedWill(QueueDefinition source) {
-    return source.isInternal()
+    return source.role() == QueueRole.WILL
         && RetainedExchange.NAME.equals(catalog.settings(source).deadLetterExchange());
   }
 
@@ -177,7 +178,7 @@ public final class DeadLetterForwarder {
       done.accept(Fate.UNSETTLED);
       return;
     }
-    if (targets.size() > 1 && !source.isInternal() && isFarBeyondQuota(source.vhost())) {
+    if (targets.size() > 1 && source.role() != QueueRole.WILL && isFarBeyondQuota(source.vhost())) {
       done.accept(
           route.getIsAtLeastOnce()
               ? Fate.UNSETTLED

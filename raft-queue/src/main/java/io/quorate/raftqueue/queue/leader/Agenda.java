@@ -2,6 +2,7 @@ package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.Outbox;
 import io.quorate.raftqueue.queue.QueueState;
@@ -78,7 +79,7 @@ public final class Agenda {
       return true;
     }
     QueueSettings settings = definitions.settings(id);
-    if (definition.isRemnant() || settings.expires() != QueueSettings.UNLIMITED) {
+    if (definition.role() == QueueRole.REMNANT || settings.expires() != QueueSettings.UNLIMITED) {
       return true;
     }
     if (queue == null) {

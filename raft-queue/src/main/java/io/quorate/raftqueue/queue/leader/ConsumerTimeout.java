@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.QueueSettings;
-import io.quorate.raftqueue.api.RetainedExchange;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -56,15 +56,10 @@ final class ConsumerTimeout {
     if (usual == 0 || ownMs > 0 || timeout != QueueSettings.UNLIMITED) {
       return timeout;
     }
-    // MQTT keeps its state in unacknowledged messages, and its sessions have no timeout in
-    // RabbitMQ.
     QueueDefinition definition = queue.definition();
-    return definition == null
-            || definition.isInternal()
-            || definition.name().startsWith(RetainedExchange.SESSION_PREFIX)
-            || definition.name().startsWith("mqtt-share-")
-        ? timeout
-        : usual;
+    return definition != null && definition.has(QueueRole.Rule.HAS_DEFAULT_TIMEOUT)
+        ? usual
+        : timeout;
   }
 
   void schedule() {

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.QueueListener;
 import io.quorate.raftqueue.queue.QueueState;
@@ -142,7 +143,7 @@ abstract class ScheduledQueue implements QueueListener {
       settings = read;
       settingsVersion = version;
       settingsSource = source;
-      isRemnant = source.isRemnant();
+      isRemnant = source.role() == QueueRole.REMNANT;
     }
   }
 

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.queue.leader;
 import io.quorate.link.v1.QueueDetails;
 import io.quorate.link.v1.StatsReply;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.queue.QueueState;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -34,7 +35,7 @@ final class ShardStatistics {
       QueueState state = queue.state();
       ready -= state == null ? 0 : state.length();
       QueueDefinition definition = context.definitions().find(queue.id());
-      if (definition == null || !definition.isClaim()) {
+      if (definition == null || definition.has(QueueRole.Rule.IS_COUNTED)) {
         queues.add(queue);
       }
     }

@@ -5,9 +5,9 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Outgoing;
 import io.quorate.log.v1.Session;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.NameRange;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.RetainedExchange;
 import io.quorate.raftqueue.api.VhostBytes;
 import io.quorate.raftqueue.queue.DeadLetter;
@@ -283,11 +283,10 @@ final class VhostQuota {
     QueueDefinition queue = share == null ? context.definitions().find(queueId) : null;
     if (queue != null) {
       Account account = accounts.get(queue.vhost());
-      boolean hasWill = InternalQueues.hasWill(queue.name(), queue.arguments());
+      boolean hasWill = queue.role() == QueueRole.WILL;
       share =
           account == null ? withoutQuota : new Share(queueId, account, hasWill ? RESERVE_BYTES : 0);
-      share.hasPacketIds =
-          account != null && InternalQueues.hasPacketIds(queue.name(), queue.arguments());
+      share.hasPacketIds = account != null && queue.role() == QueueRole.PACKET_IDS;
       if (context.state().queue(queueId) != null) {
         shares.put(queueId, share);
         markChanged(share);

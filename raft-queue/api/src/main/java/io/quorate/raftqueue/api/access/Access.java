@@ -9,6 +9,7 @@ import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.Permissions.TopicPermissions;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.TransitQueue;
 import io.quorate.raftqueue.api.UserDefinition;
@@ -157,7 +158,7 @@ public final class Access {
   public void declareQueue(String queue, Map<String, ?> arguments) {
     requireQueue(Right.CONFIGURE, queue);
     QueueDefinition existing = catalog.queue(vhost, queue);
-    if (existing == null && InternalQueues.isOfMqtt(queue, arguments)) {
+    if (existing == null && !QueueRole.of(queue, arguments).has(QueueRole.Rule.IS_OPEN_BY_NAME)) {
       // It would be exempt from policies and limits.
       throw refused("declaration of the broker's own queue '" + queue + "'");
     }
@@ -193,7 +194,7 @@ public final class Access {
   public void deleteQueue(String queue) {
     requireQueue(Right.CONFIGURE, queue);
     QueueDefinition found = catalog.queue(vhost, queue);
-    if (found != null && found.isRemnant()) {
+    if (found != null && found.role() == QueueRole.REMNANT) {
       requireQueue(Right.CONFIGURE, found.declaredName());
     }
   }
@@ -272,11 +273,7 @@ public final class Access {
   /** The reader of a transit queue or a remnant takes the messages of another queue. */
   private String sourceOf(String queue) {
     QueueDefinition found = catalog.queue(vhost, queue);
-    if (found != null && found.isRemnant()) {
-      return found.declaredName();
-    }
-    String source = found == null ? null : TransitQueue.source(found.arguments());
-    return source == null ? queue : source;
+    return found == null || found.role().rights() == QueueRole.Rights.OWN ? queue : found.source();
   }
 
   /** Publishes to a stream without an exchange, as the stream protocol does. */
@@ -332,11 +329,11 @@ public final class Access {
 
   private void requireQueue(Right right, String name) {
     require(right, "queue", name);
-    if (name.equals(InternalQueues.MQTT_RETAINED) || name.startsWith(InternalQueues.MQTT_WILL)) {
-      QueueDefinition found = catalog.queue(vhost, name);
-      if (found == null || found.isInternal()) {
-        requireMqttTopics(right);
-      }
+    QueueDefinition found = catalog.queue(vhost, name);
+    QueueRole.Rights rights =
+        found == null ? QueueRole.rightsOfUnknown(name) : found.role().rights();
+    if (rights == QueueRole.Rights.MQTT_TOPICS) {
+      requireMqttTopics(right);
     }
   }
 

@@ -6,11 +6,11 @@ import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
-import io.quorate.raftqueue.api.TransitQueue;
 import io.quorate.raftqueue.api.access.QueueDeclarations.Declared;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import java.util.Optional;
@@ -271,7 +271,7 @@ public final class VhostOperations {
   /** With the user whom the event names. */
   public static CompletableFuture<Long> delete(
       Broker broker, QueueDefinition queue, DeleteCondition condition, @Nullable String user) {
-    if (queue.isRemnant()) {
+    if (queue.role() == QueueRole.REMNANT) {
       return condition.ifEmpty()
           ? RefusedException.future(
               Reason.PRECONDITION_FAILED,
@@ -339,9 +339,9 @@ public final class VhostOperations {
                     : change(binding.toBind(), true));
   }
 
-  /** No exchange would route a message by a binding to a transit queue. */
+  /** No exchange would route a message by such a binding. */
   private static QueueDefinition requireBindable(QueueDefinition queue) {
-    if (TransitQueue.source(queue.arguments()) != null) {
+    if (!queue.has(QueueRole.Rule.IS_BOUND)) {
       throw new RefusedException(
           Reason.PRECONDITION_FAILED, "only the broker fills queue '%s'".formatted(queue.name()));
     }
