@@ -31,11 +31,15 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -289,6 +293,48 @@ class HttpRightsTest {
     }
     assertThat(refused).isEqualTo(2 * NEEDED.values().stream().mapToInt(List::size).sum());
     deleteThings();
+  }
+
+  /** Such a node cannot know whether the other nodes have deleted the caller. */
+  @Test
+  void aNodeWithoutAMajorityShowsNoSecretAndChangesNothing(@TempDir Path pair) throws Exception {
+    String secret = "password-of-the-shovel";
+    ExecutorService callers = Executors.newFixedThreadPool(32);
+    // Each refusal takes this time.
+    try (TestNodes two = TestNodes.start(pair, 2, Map.of("request.timeout", "2s"))) {
+      ApiCalls api = new ApiCalls(two.api(1), "guest:guest");
+      api.succeed("PUT", "users/thing", "{'password':'%s','tags':''}".formatted(secret));
+      api.succeed("PUT", "permissions/%2F/thing", "{'configure':'.*','write':'.*','read':'.*'}");
+      api.succeed(
+          "PUT",
+          "parameters/shovel/%2F/thing",
+          "{'value':{'src-uri':'amqp://thing:%s@','src-queue':'from','dest-uri':'amqp://','dest-queue':'to'}}"
+              .formatted(secret));
+      assertThat(api.succeed("GET", "parameters/shovel/%2F/thing", "")).contains(secret);
+      two.node(2).close();
+      within(Duration.ofSeconds(60)).until(() -> api.status("GET", "users") == 503);
+
+      Map<Operation, Future<HttpResponse<String>>> replies = new LinkedHashMap<>();
+      for (Operation operation : operations()) {
+        String url = operation.url().replace("operator_policy", "shovel");
+        replies.put(
+            operation, callers.submit(() -> api.send(operation.method(), url, body(operation))));
+      }
+
+      int shown = 0;
+      for (Operation operation : replies.keySet()) {
+        HttpResponse<String> reply = replies.get(operation).get();
+        assertThat(reply.body()).as("%s", operation).doesNotContain(secret);
+        boolean isLogin = operation.isOpen() || operation.path().endsWith("/session");
+        if ((operation.isChange() && !isLogin) || operation.tag().equals("administrator")) {
+          assertThat(reply.statusCode()).as("%s", operation).isEqualTo(503);
+        }
+        shown += reply.statusCode() == 200 ? 1 : 0;
+      }
+      assertThat(shown).as("the replies that serve a diagnosis").isGreaterThan(30);
+    } finally {
+      callers.shutdownNow();
+    }
   }
 
   @Test

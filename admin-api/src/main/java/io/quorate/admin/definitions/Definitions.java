@@ -1,7 +1,5 @@
 package io.quorate.admin.definitions;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonObject;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.CatalogChange;
@@ -17,19 +15,15 @@ import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.system.PlainText;
 import java.io.IOException;
 import java.io.Reader;
-import java.io.StringReader;
-import java.io.UncheckedIOException;
 import java.io.Writer;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -170,47 +164,6 @@ public final class Definitions {
 
   private static void log(String title, List<String> texts) {
     texts.forEach(text -> LOG.warn("{}: {}", title, PlainText.printable(text)));
-  }
-
-  /**
-   * Creates or replaces one definition, without the copy of the catalog that a file needs. Fails
-   * with {@link RefusedException}, and with {@link IllegalArgumentException} if the item is
-   * invalid.
-   *
-   * @param section of a file, such as {@code users}
-   * @param item as in that section
-   */
-  public CompletableFuture<Void> put(String section, JsonObject item) {
-    JsonObject file = new JsonObject();
-    JsonArray items = new JsonArray();
-    items.add(item);
-    file.add(section, items);
-    AtomicReference<ImportReport> last = new AtomicReference<>(new ImportReport());
-    return changes
-        .changeLatest(
-            () -> {
-              ImportReport report = new ImportReport();
-              last.set(report);
-              return read(file.toString(), report);
-            },
-            false)
-        .thenRun(() -> log(Objects.requireNonNull(last.get())));
-  }
-
-  /** The change of a file with one definition. */
-  private CatalogChange read(String file, ImportReport report) {
-    List<Definition> read;
-    try {
-      read = new DefinitionsReader(broker, bridges, null, report).read(new StringReader(file));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    if (read.isEmpty()) {
-      List<String> reasons = new ArrayList<>(report.refused().stream().limit(1).toList());
-      reasons.addAll(report.warnings());
-      throw new IllegalArgumentException(String.join("; ", reasons));
-    }
-    return read.get(0).change();
   }
 
   /**

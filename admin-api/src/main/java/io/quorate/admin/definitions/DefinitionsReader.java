@@ -1,6 +1,5 @@
 package io.quorate.admin.definitions;
 
-import io.quorate.raftqueue.api.QueueRole;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParseException;
@@ -14,7 +13,7 @@ import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.ParameterDefinition;
-import io.quorate.raftqueue.api.PolicyDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.api.access.QueueDeclarations;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
@@ -339,27 +338,11 @@ final class DefinitionsReader {
   // ---- policies
 
   private void readPolicy(JsonItem item, String name, boolean isOperator, String in) {
-    String text = "%s '%s' in vhost '%s'";
-    text = text.formatted(isOperator ? "operator policy" : "policy", name, in);
-    String appliesTo = item.text("apply-to", "all");
-    Map<String, Object> settings = item.item("definition").table();
-    Set<String> idle = new TreeSet<>(settings.keySet());
-    idle.retainAll(PolicyDefinition.WITHOUT_EFFECT);
-    if (!idle.isEmpty()) {
-      report.addWarning(
-          "%s: %s have no effect, since Quorate replicates, places and stores queues by its own rules"
-              .formatted(text, String.join(", ", idle)));
-    }
-    int priority = item.ceiling("priority", 0);
-    if (item.isFraction("priority")) {
-      report.addWarning(text + ": its priority is rounded up to " + priority);
-    }
     add(
         Definition.Kind.POLICIES,
-        text,
+        PolicyItem.describe(in, name, isOperator),
         new CatalogChange.PutPolicy(
-            new PolicyDefinition(
-                in, name, isOperator, item.text("pattern"), appliesTo, priority, settings)));
+            new PolicyItem(item, report::addWarning).toPolicy(in, name, isOperator)));
   }
 
   // ---- exchanges, queues, bindings

@@ -4,7 +4,6 @@ import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.Permissions.TopicPermissions;
 import io.quorate.raftqueue.api.UserDefinition;
-import io.quorate.raftqueue.api.pattern.NamePattern;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -102,21 +101,11 @@ final class UsersReader {
 
   void readPermissions(JsonItem item) {
     UserDefinition user = userOf(item);
-    put(
-        item,
-        user.withPermissions(
-            item.text("vhost"),
-            new Permissions(
-                NamePattern.of(item.text("configure")),
-                NamePattern.of(item.text("write")),
-                NamePattern.of(item.text("read")),
-                Map.of())));
+    put(item, new PermissionItem(item, item.text("vhost")).grant(user));
   }
 
   void readTopicPermissions(JsonItem item) {
     UserDefinition user = userOf(item);
-    Map<String, TopicPermissions> topics = new HashMap<>(user.topics(item.text("vhost")));
-    topics.put(item.text("exchange"), new TopicPermissions(item.text("write"), item.text("read")));
-    put(item, user.withTopics(item.text("vhost"), topics));
+    put(item, new PermissionItem(item, item.text("vhost")).grantTopics(user));
   }
 }

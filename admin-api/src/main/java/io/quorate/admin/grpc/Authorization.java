@@ -1,6 +1,5 @@
 package io.quorate.admin.grpc;
 
-import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.grpc.Attributes;
@@ -8,6 +7,7 @@ import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
@@ -17,22 +17,23 @@ import io.quorate.admin.OperatorKey;
 import io.quorate.admin.service.AdminLogin;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.Admission;
-import io.quorate.admin.service.Right;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
-import io.quorate.admin.v1.SetParameterRequest;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.UserDefinition;
-import io.quorate.raftqueue.api.access.AuditLog;
 import io.quorate.raftqueue.api.tls.ServerTls;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -42,69 +43,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Authorization implements ServerInterceptor {
 
-  /** What a user needs to call a method. A method without a line is refused. */
-  static final Map<String, Right> RIGHTS =
-      Map.ofEntries(
-          Map.entry("ClusterService/GetStatus", Right.MONITORING),
-          Map.entry("ClusterService/SetNodeState", Right.ADMINISTRATOR),
-          Map.entry("ClusterService/Found", Right.ADMINISTRATOR),
-          Map.entry("ClusterService/Recover", Right.ADMINISTRATOR),
-          Map.entry("ClusterService/Backup", Right.ADMINISTRATOR),
-          Map.entry("ClusterService/Upgrade", Right.ADMINISTRATOR),
-          Map.entry("ShardService/ListShards", Right.MONITORING),
-          Map.entry("ShardService/TransferLeader", Right.ADMINISTRATOR),
-          Map.entry("QueueService/ListQueues", Right.MANAGEMENT),
-          Map.entry("QueueService/GetQueue", Right.MANAGEMENT),
-          Map.entry("QueueService/DeclareQueue", Right.MANAGEMENT),
-          Map.entry("QueueService/PurgeQueue", Right.MANAGEMENT),
-          Map.entry("QueueService/PauseQueue", Right.MANAGEMENT),
-          Map.entry("QueueService/DeleteQueue", Right.MANAGEMENT),
-          Map.entry("QueueService/MoveQueue", Right.ADMINISTRATOR),
-          Map.entry("QueueService/QuarantineQueue", Right.ADMINISTRATOR),
-          Map.entry("StreamService/ListOffsets", Right.MANAGEMENT),
-          Map.entry("StreamService/SetOffset", Right.MANAGEMENT),
-          Map.entry("StreamService/TrimStream", Right.MANAGEMENT),
-          Map.entry("StreamService/ReplayStream", Right.MANAGEMENT),
-          Map.entry("MessageService/PeekMessages", Right.MANAGEMENT),
-          Map.entry("MessageService/PublishMessage", Right.MANAGEMENT),
-          Map.entry("MessageService/GetMessages", Right.MANAGEMENT),
-          Map.entry("MessageService/CancelDelayedMessages", Right.MANAGEMENT),
-          Map.entry("MessageService/RepairMessages", Right.MANAGEMENT),
-          Map.entry("MessageService/GetTransformedMessage", Right.MANAGEMENT),
-          Map.entry("ExchangeService/ListExchanges", Right.MANAGEMENT),
-          Map.entry("ExchangeService/DeclareExchange", Right.MANAGEMENT),
-          Map.entry("ExchangeService/DeleteExchange", Right.MANAGEMENT),
-          Map.entry("ExchangeService/ListBindings", Right.MANAGEMENT),
-          Map.entry("ExchangeService/AddBinding", Right.MANAGEMENT),
-          Map.entry("ExchangeService/RemoveBinding", Right.MANAGEMENT),
-          Map.entry("ClientService/ListConnections", Right.MANAGEMENT),
-          Map.entry("ClientService/CloseConnections", Right.MANAGEMENT),
-          Map.entry("ClientService/ListChannels", Right.MANAGEMENT),
-          Map.entry("ClientService/ListConsumers", Right.MANAGEMENT),
-          Map.entry("PolicyService/ListPolicies", Right.POLICYMAKER),
-          Map.entry("PolicyService/SetPolicy", Right.POLICYMAKER),
-          Map.entry("PolicyService/DeletePolicy", Right.POLICYMAKER),
-          Map.entry("BridgeService/ListBridges", Right.MANAGEMENT),
-          Map.entry("BridgeService/SetParameter", Right.POLICYMAKER),
-          Map.entry("BridgeService/DeleteParameter", Right.POLICYMAKER),
-          Map.entry("BridgeService/ControlBridge", Right.POLICYMAKER),
-          Map.entry("BridgeService/MoveMessages", Right.POLICYMAKER),
-          Map.entry("DefinitionsService/ExportDefinitions", Right.ADMINISTRATOR),
-          Map.entry("DefinitionsService/ImportDefinitions", Right.ADMINISTRATOR),
-          Map.entry("MigrationService/StartMigration", Right.ADMINISTRATOR),
-          Map.entry("MigrationService/GetMigration", Right.MONITORING),
-          Map.entry("MigrationService/EndMigration", Right.ADMINISTRATOR),
-          Map.entry("AccessService/ListUsers", Right.ADMINISTRATOR),
-          Map.entry("AccessService/PutUser", Right.ADMINISTRATOR),
-          Map.entry("AccessService/DeleteUser", Right.ADMINISTRATOR),
-          Map.entry("AccessService/SetPermissions", Right.ADMINISTRATOR),
-          Map.entry("AccessService/DeletePermissions", Right.ADMINISTRATOR),
-          Map.entry("AccessService/ListVhosts", Right.MANAGEMENT),
-          Map.entry("AccessService/PutVhost", Right.ADMINISTRATOR),
-          Map.entry("AccessService/DeleteVhost", Right.ADMINISTRATOR));
-
-  /** Characters of a request in the audit log. */
-  private static final int MAX_DETAILS = 1_000;
+  private static final Map<String, Operation> OPERATIONS =
+      Arrays.stream(Operation.values())
+          .collect(Collectors.toMap(one -> one.name().replace("_", ""), one -> one));
 
   private static final String PACKAGE = "quorate.admin.v1.";
 
@@ -112,20 +53,9 @@ final class Authorization implements ServerInterceptor {
    * A call.
    *
    * @param method without the package
+   * @param operation null for a method without one, which is refused
    */
-  private record Caller(String method, AdminLogin.Client client) {
-
-    boolean isChange() {
-      String name = method.substring(method.indexOf('/') + 1);
-      return name.equals("GetMessages")
-          || !(name.startsWith("Get") || name.startsWith("List") || name.startsWith("Peek"));
-    }
-
-    /** See {@link AdminLogin#authorize}. */
-    boolean isStrict() {
-      return isChange() || method.startsWith("MessageService/");
-    }
-  }
+  private record Caller(String method, @Nullable Operation operation, AdminLogin.Client client) {}
 
   private static final Context.Key<Caller> CALLER = Context.key("caller");
   private static final Context.Key<AtomicReference<@Nullable UserDefinition>> USER =
@@ -150,9 +80,11 @@ final class Authorization implements ServerInterceptor {
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     String header = headers.get(Credentials.HEADER);
+    MethodDescriptor<Q, R> method = call.getMethodDescriptor();
     Caller caller =
         new Caller(
-            call.getMethodDescriptor().getFullMethodName().replace(PACKAGE, ""),
+            method.getFullMethodName().replace(PACKAGE, ""),
+            operationOf(method),
             new AdminLogin.Client(
                 header,
                 header == null ? certified(call) : null,
@@ -257,6 +189,16 @@ final class Authorization implements ServerInterceptor {
     }
   }
 
+  /** The method {@code ListQueues} is the operation {@code LIST_QUEUES}. Null without one. */
+  static @Nullable Operation operationOf(MethodDescriptor<?, ?> method) {
+    return OPERATIONS.get(String.valueOf(method.getBareMethodName()).toUpperCase(Locale.ROOT));
+  }
+
+  /** The operation of the current call. */
+  static Operation operation() {
+    return Objects.requireNonNull(CALLER.get().operation());
+  }
+
   /** Who makes the current call; the operator has no name. */
   static UserDefinition user() {
     return Objects.requireNonNull(USER.get().get(), "the request is not complete");
@@ -284,41 +226,36 @@ final class Authorization implements ServerInterceptor {
    * a tag for the method.
    */
   private CompletableFuture<UserDefinition> require(Caller caller) {
-    Right right = RIGHTS.get(caller.method());
-
-    return right == null
+    Operation operation = caller.operation();
+    return operation == null
         ? RefusedException.future(
             RefusedException.Reason.ACCESS_REFUSED, "unknown method " + caller.method())
-        : services.login().authorize(caller.client(), caller.method(), right, caller.isStrict());
+        : services.login().authorize(caller.client(), caller.method(), operation);
   }
 
-  /** Notes the outcome of the current call, if it is a change. */
+  /** Gives the outcome of the current call to the audit log. */
   static Consumer<@Nullable Throwable> audit() {
     Caller caller = CALLER.get();
+    Operation operation = operation();
     String user = user().name(); // a token names another one than the caller
     Message request = REQUEST.get().get();
     return error -> {
-      if (caller.isChange() && request != null) {
-        AuditLog.write(
+      if (request != null) {
+        operation.audit(
             caller.method().substring(caller.method().indexOf('/') + 1),
-            error == null ? "done" : String.valueOf(RefusedException.cause(error).getMessage()),
+            error == null ? null : String.valueOf(RefusedException.cause(error).getMessage()),
             user,
             caller.client().host(),
-            withoutSecrets(request));
+            () -> withoutSecrets(request, operation));
       }
     };
   }
 
-  private static String withoutSecrets(Message request) {
+  private static String withoutSecrets(Message request, Operation operation) {
     Message.Builder shown = request.toBuilder();
     request.getAllFields().keySet().stream()
-        .filter(
-            field ->
-                field.getName().matches(".*(password|url).*")
-                    || (request instanceof SetParameterRequest && field.getName().equals("value"))
-                    || field.getJavaType() == FieldDescriptor.JavaType.BYTE_STRING)
+        .filter(field -> operation.isSecret(field.getName()))
         .forEach(shown::clearField);
-    String text = TextFormat.printer().emittingSingleLine(true).printToString(shown);
-    return text.substring(0, Math.min(text.length(), MAX_DETAILS));
+    return TextFormat.printer().emittingSingleLine(true).printToString(shown);
   }
 }

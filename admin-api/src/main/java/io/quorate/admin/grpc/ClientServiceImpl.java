@@ -82,7 +82,7 @@ final class ClientServiceImpl extends ClientServiceGrpc.ClientServiceImplBase {
       ListConnectionsRequest request, StreamObserver<ListConnectionsResponse> observer) {
     Predicate<ConnectionView> isChosen =
         one -> isWanted(request.getVhost(), one.vhost()) && isWanted(request.getUser(), one.user());
-    replies.replyWithList(
+    replies.replyWith(
         observer,
         call ->
             clients
@@ -115,7 +115,7 @@ final class ClientServiceImpl extends ClientServiceGrpc.ClientServiceImplBase {
   @Override
   public void closeConnections(
       CloseConnectionsRequest request, StreamObserver<CloseConnectionsResponse> observer) {
-    replies.replyWithList(
+    replies.replyWith(
         observer,
         call -> {
           if (request.getNamesCount() == 0 && request.getUser().isEmpty()) {
@@ -151,7 +151,7 @@ final class ClientServiceImpl extends ClientServiceGrpc.ClientServiceImplBase {
   @Override
   public void listChannels(
       ListChannelsRequest request, StreamObserver<ListChannelsResponse> observer) {
-    replies.replyWithList(
+    replies.replyWith(
         observer,
         call ->
             clients
@@ -185,7 +185,7 @@ final class ClientServiceImpl extends ClientServiceGrpc.ClientServiceImplBase {
   @Override
   public void listConsumers(
       ListConsumersRequest request, StreamObserver<ListConsumersResponse> observer) {
-    replies.replyWithList(
+    replies.replyWith(
         observer,
         call -> request.getQueue().isEmpty() ? ofAllQueues(request, call) : ofQueue(request, call));
   }

@@ -164,7 +164,7 @@ final class ExchangeServiceImpl extends ExchangeServiceGrpc.ExchangeServiceImplB
   @Override
   public void listBindings(
       ListBindingsRequest request, StreamObserver<ListBindingsResponse> observer) {
-    replies.replyWithList(
+    replies.replyWith(
         observer,
         call -> {
           int requested = request.getMaxItems();

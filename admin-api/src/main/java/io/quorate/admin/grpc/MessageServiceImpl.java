@@ -57,7 +57,7 @@ final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase
   @Override
   public void peekMessages(
       PeekMessagesRequest request, StreamObserver<PeekMessagesResponse> observer) {
-    replies.replyWithMessages(
+    replies.replyWith(
         observer,
         call -> {
           requireQueue(request.getQueue());
@@ -125,7 +125,7 @@ final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase
   @Override
   public void getMessages(
       GetMessagesRequest request, StreamObserver<GetMessagesResponse> observer) {
-    replies.replyWithMessages(
+    replies.replyWith(
         observer,
         call -> {
           requireQueue(request.getQueue());

@@ -36,7 +36,7 @@ final class MigrationServiceImpl extends MigrationServiceGrpc.MigrationServiceIm
             request.getPassword(),
             request.getAcceptHarm(),
             request.getAmqp10Queues());
-    replies.replyToLongCall(
+    replies.replyWith(
         observer,
         call ->
             control

@@ -9,6 +9,7 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.BulkyCalls;
 import io.quorate.admin.service.LoginRefusedException;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Right;
 import io.quorate.raftqueue.api.AnswerPendingException;
 import io.quorate.raftqueue.api.Catalog;
@@ -70,29 +71,14 @@ final class Replies {
 
   /** Runs a call and sends the result of its future. */
   <T> void replyWith(StreamObserver<T> observer, Function<Call, CompletableFuture<T>> action) {
-    reply(null, requestMs(), observer, action);
-  }
-
-  /** As {@link #replyWith}, within {@link AdminSettings#LONG_CALL_MS}. */
-  <T> void replyToLongCall(
-      StreamObserver<T> observer, Function<Call, CompletableFuture<T>> action) {
-    reply(null, AdminSettings.LONG_CALL_MS, observer, action);
-  }
-
-  <T> void replyWithMessages(
-      StreamObserver<T> observer, Function<Call, CompletableFuture<T>> action) {
-    reply(reads, requestMs(), observer, action);
-  }
-
-  <T> void replyWithList(StreamObserver<T> observer, Function<Call, CompletableFuture<T>> action) {
-    reply(lists, requestMs(), observer, action);
-  }
-
-  private <T> void reply(
-      @Nullable BulkyCalls line,
-      long longestMs,
-      StreamObserver<T> observer,
-      Function<Call, CompletableFuture<T>> action) {
+    Operation operation = Authorization.operation();
+    long longestMs = operation.timeoutMs(requestMs());
+    BulkyCalls line =
+        switch (operation.cost()) {
+          case MESSAGES -> reads;
+          case LIST -> lists;
+          case SMALL, LONG, FILE -> null;
+        };
     CompletableFuture<?> ended = new CompletableFuture<>();
     if (observer instanceof ServerCallStreamObserver<T> stream) {
       // With a handler set, gRPC discards a reply to a cancelled call without an exception.

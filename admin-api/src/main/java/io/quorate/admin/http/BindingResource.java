@@ -1,12 +1,12 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.MANAGEMENT;
 import static java.util.stream.Collectors.collectingAndThen;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.http.Endpoint.Schema;
+import io.quorate.admin.service.Operation;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.QueueDefinition;
@@ -42,34 +42,40 @@ final class BindingResource implements Routes.Resource {
   public void addTo(Routes routes) {
     String ofExchange = "/exchanges/:vhost/:exchange/bindings/";
     routes
-        .get(ofExchange + "source", MANAGEMENT, "bindings from an exchange")
+        .get(ofExchange + "source", Operation.LIST_BINDINGS, "bindings from an exchange")
         .list(BindingView.class, call -> ofExchange(call, true));
     routes
-        .get(ofExchange + "destination", MANAGEMENT, "bindings to an exchange")
+        .get(ofExchange + "destination", Operation.LIST_BINDINGS, "bindings to an exchange")
         .list(BindingView.class, call -> ofExchange(call, false));
     routes
-        .get("/queues/:vhost/:queue/bindings", MANAGEMENT, "bindings to a queue")
+        .get("/queues/:vhost/:queue/bindings", Operation.LIST_BINDINGS, "bindings to a queue")
         .list(BindingView.class, this::ofQueue);
     routes
-        .get("/bindings", MANAGEMENT, "bindings of all virtual hosts")
+        .get("/bindings", Operation.LIST_BINDINGS, "bindings of all virtual hosts")
         .list(BindingView.class, this::ofUsers);
     routes
-        .get("/bindings/:vhost", MANAGEMENT, "bindings of a virtual host")
+        .get("/bindings/:vhost", Operation.LIST_BINDINGS, "bindings of a virtual host")
         .list(BindingView.class, this::ofUsers);
     String between = "/bindings/:vhost/e/:source/:kind/:destination";
     routes
-        .get(between, MANAGEMENT, "bindings from an exchange to a queue (q) or an exchange (e)")
+        .get(
+            between,
+            Operation.LIST_BINDINGS,
+            "bindings from an exchange to a queue (q) or an exchange (e)")
         .list(BindingView.class, call -> list(call, between(call)));
     routes
-        .post(between, MANAGEMENT, "binds; the header Location ends with the properties key")
+        .post(
+            between,
+            Operation.ADD_BINDING,
+            "binds; the header Location ends with the properties key")
         .body("routing_key string?", "arguments object?")
         .reply(Map.of(201, Schema.NONE), this::bind);
     routes
-        .get(between + "/:key", MANAGEMENT, "a binding")
+        .get(between + "/:key", Operation.GET_BINDING, "a binding")
         .oneLater(
             BindingView.class, call -> find(call).thenApply(one -> describe(one, keys(call))));
     routes
-        .delete(between + "/:key", MANAGEMENT, "unbinds")
+        .delete(between + "/:key", Operation.REMOVE_BINDING, "unbinds")
         .done(call -> find(call).thenCompose(one -> call.operations().unbind(one)));
   }
 

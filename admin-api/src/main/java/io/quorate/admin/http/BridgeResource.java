@@ -1,6 +1,5 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.MANAGEMENT;
 import static io.quorate.admin.service.Right.MONITORING;
 import static io.quorate.admin.service.Right.POLICYMAKER;
 import static io.quorate.raftqueue.api.admin.Bridges.FEDERATION;
@@ -9,6 +8,7 @@ import static io.quorate.raftqueue.api.admin.Bridges.SHOVEL;
 import com.google.gson.JsonPrimitive;
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.service.Json;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.admin.Bridges.State;
@@ -94,42 +94,52 @@ record BridgeResource(Services services) implements Routes.Resource {
     addShovels(routes);
     for (String path : List.of("/federation-links", "/federation-links/:vhost")) {
       routes
-          .get(path + "/state/down", MANAGEMENT, "federation links that have failed")
+          .get(path + "/state/down", Operation.LIST_BRIDGES, "federation links that have failed")
           .listLater(FederationLinkView.class, call -> links(call, BridgeResource::isDown));
       routes
-          .get(path, MANAGEMENT, "federation links")
+          .get(path, Operation.LIST_BRIDGES, "federation links")
           .listLater(FederationLinkView.class, call -> links(call, link -> true));
     }
     routes
-        .delete("/federation-links/vhost/:vhost/:id/:node/restart", POLICYMAKER, "restarts a link")
+        .delete(
+            "/federation-links/vhost/:vhost/:id/:node/restart",
+            Operation.CONTROL_BRIDGE,
+            "restarts a link")
         .done(this::restartLink);
     routes
         .post(
             "/quorate/v1/queues/:vhost/:queue/move",
-            POLICYMAKER,
+            Operation.MOVE_MESSAGES,
             "starts a shovel that moves the ready messages to another queue")
         .body("to string", "limit integer?")
         .oneLater(MoveView.class, this::move);
   }
 
   private void addShovels(Routes routes) {
-    routes.get("/shovels", MANAGEMENT, "shovels").listLater(ShovelView.class, this::shovels);
     routes
-        .get("/shovels/:vhost", MANAGEMENT, "shovels of a virtual host")
+        .get("/shovels", Operation.LIST_BRIDGES, "shovels")
+        .listLater(ShovelView.class, this::shovels);
+    routes
+        .get("/shovels/:vhost", Operation.LIST_BRIDGES, "shovels of a virtual host")
         .listLater(ShovelView.class, this::shovels);
     String one = "/shovels/vhost/:vhost/:name";
-    routes.get(one, MANAGEMENT, "a shovel").oneLater(ShovelDetailsView.class, this::details);
-    routes.delete(one, POLICYMAKER, "deletes a shovel").done(this::delete);
     routes
-        .delete(one + "/restart", POLICYMAKER, "restarts a shovel")
+        .get(one, Operation.LIST_BRIDGES, "a shovel")
+        .oneLater(ShovelDetailsView.class, this::details);
+    routes.delete(one, Operation.DELETE_PARAMETER, "deletes a shovel").done(this::delete);
+    routes
+        .delete(one + "/restart", Operation.CONTROL_BRIDGE, "restarts a shovel")
         .done(
             call ->
                 services.bridges().restart(call.user(), call.vhost(), SHOVEL, call.path("name")));
     routes
-        .put("/shovels/:vhost/:name/pause", POLICYMAKER, "stops a shovel until it is resumed")
+        .put(
+            "/shovels/:vhost/:name/pause",
+            Operation.CONTROL_BRIDGE,
+            "stops a shovel until it is resumed")
         .done(call -> setPaused(call, true));
     routes
-        .put("/shovels/:vhost/:name/resume", POLICYMAKER, "resumes a shovel")
+        .put("/shovels/:vhost/:name/resume", Operation.CONTROL_BRIDGE, "resumes a shovel")
         .done(call -> setPaused(call, false));
   }
 

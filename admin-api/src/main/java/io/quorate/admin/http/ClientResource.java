@@ -1,12 +1,11 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.MANAGEMENT;
-
 import io.quorate.admin.service.ChannelView;
 import io.quorate.admin.service.Clients;
 import io.quorate.admin.service.ConnectionView;
 import io.quorate.admin.service.ConsumerView;
 import io.quorate.admin.service.Json;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import java.util.List;
 import java.util.Locale;
@@ -25,44 +24,50 @@ record ClientResource(Services services) implements Routes.Resource {
   @Override
   public void addTo(Routes routes) {
     routes
-        .get("/connections", MANAGEMENT, "connections of all nodes")
+        .get("/connections", Operation.LIST_CONNECTIONS, "connections of all nodes")
         .query("filter string")
         .listLater(ConnectionView.class, this::connections);
     routes
-        .get("/vhosts/:vhost/connections", MANAGEMENT, "connections to a virtual host")
+        .get(
+            "/vhosts/:vhost/connections",
+            Operation.LIST_CONNECTIONS,
+            "connections to a virtual host")
         .listLater(ConnectionView.class, this::connections);
     String ofUser = "/connections/username/:user";
     routes
-        .get(ofUser, MANAGEMENT, "connections of a user")
+        .get(ofUser, Operation.LIST_CONNECTIONS, "connections of a user")
         .listLater(ConnectionView.class, this::connections);
     routes
         .delete(
             ofUser,
-            MANAGEMENT,
+            Operation.CLOSE_CONNECTIONS,
             "closes the connections of a user; the header X-Reason goes to them")
         .done(call -> close(call, Integer.MAX_VALUE));
     String one = "/connections/:connection";
-    routes.get(one, MANAGEMENT, "a connection").oneLater(ConnectionView.class, this::connection);
     routes
-        .delete(one, MANAGEMENT, "closes a connection; the header X-Reason goes to it")
+        .get(one, Operation.LIST_CONNECTIONS, "a connection")
+        .oneLater(ConnectionView.class, this::connection);
+    routes
+        .delete(
+            one, Operation.CLOSE_CONNECTIONS, "closes a connection; the header X-Reason goes to it")
         .done(call -> close(call, 1).thenApply(closed -> first(closed, call.path("connection"))));
     routes
-        .get(one + "/channels", MANAGEMENT, "channels of a connection")
+        .get(one + "/channels", Operation.LIST_CHANNELS, "channels of a connection")
         .listLater(Channel.class, call -> connection(call).thenCompose(open -> listChannels(call)));
     routes
-        .get("/channels", MANAGEMENT, "channels of all nodes")
+        .get("/channels", Operation.LIST_CHANNELS, "channels of all nodes")
         .listLater(Channel.class, this::listChannels);
     routes
-        .get("/vhosts/:vhost/channels", MANAGEMENT, "channels to a virtual host")
+        .get("/vhosts/:vhost/channels", Operation.LIST_CHANNELS, "channels to a virtual host")
         .listLater(Channel.class, this::listChannels);
     routes
-        .get("/channels/:channel", MANAGEMENT, "a channel")
+        .get("/channels/:channel", Operation.LIST_CHANNELS, "a channel")
         .oneLater(Channel.class, this::channel);
     routes
-        .get("/consumers", MANAGEMENT, "consumers of all nodes")
+        .get("/consumers", Operation.LIST_CONSUMERS, "consumers of all nodes")
         .listLater(ConsumerView.class, this::consumers);
     routes
-        .get("/consumers/:vhost", MANAGEMENT, "consumers of a virtual host")
+        .get("/consumers/:vhost", Operation.LIST_CONSUMERS, "consumers of a virtual host")
         .query("queue string")
         .listLater(ConsumerView.class, this::consumers);
   }

@@ -1,6 +1,5 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.MANAGEMENT;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.gson.reflect.TypeToken;
@@ -9,6 +8,7 @@ import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.LoginRefusedException;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.NodeReports.Kind;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.RefusedException;
 import java.util.Map;
@@ -61,10 +61,10 @@ record ClusterSessions(Services services, Sessions local) implements Routes.Reso
   public void addTo(Routes routes) {
     String path = "/quorate/v1/session";
     routes
-        .post(path, MANAGEMENT, "begins a session of the web console")
+        .post(path, Operation.CHANGE_SESSION, "begins a session of the web console")
         .reply(Map.of(204, Schema.NONE), this::logIn);
     routes
-        .delete(path, MANAGEMENT, "ends the sessions of the user")
+        .delete(path, Operation.CHANGE_SESSION, "ends the sessions of the user")
         .reply(
             Map.of(204, Schema.NONE),
             call -> end(call.headers().getOrDefault("authorization", ""), Reply.NO_CONTENT));

@@ -1,11 +1,10 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.ADMINISTRATOR;
-
 import io.quorate.admin.definitions.Definitions;
 import io.quorate.admin.definitions.ImportReport;
 import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.CallMemory;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import java.io.IOException;
 import java.io.StringReader;
@@ -57,7 +56,7 @@ record DefinitionsResource(Services services) implements Routes.Resource {
   record Counts(int created, int changed, int unchanged) {}
 
   /** Older scripts use it, and RabbitMQ still serves it. */
-  static final String FORMER_PATH = "/all-configuration";
+  private static final String FORMER_PATH = "/all-configuration";
 
   static final String WARNINGS = "Quorate-Warnings";
 
@@ -69,22 +68,27 @@ record DefinitionsResource(Services services) implements Routes.Resource {
     Schema file = new Schema("Definitions", false, null, FIELDS);
     String one = "/definitions/:vhost";
     routes
-        .get("/definitions", ADMINISTRATOR, "exports definitions")
+        .get("/definitions", Operation.EXPORT_DEFINITIONS, "exports definitions")
         .query("download string")
         .object(file, this::export);
     routes
-        .get(one, ADMINISTRATOR, "exports a virtual host")
+        .get(one, Operation.EXPORT_DEFINITIONS, "exports a virtual host")
         .query("download string")
         .object(file, this::export);
     addImport(routes, "/definitions", "imports definitions");
-    routes.get(FORMER_PATH, ADMINISTRATOR, "exports definitions").object(file, this::export);
+    routes
+        .get(FORMER_PATH, Operation.EXPORT_DEFINITIONS, "exports definitions")
+        .object(file, this::export);
     addImport(routes, FORMER_PATH, "imports definitions");
     addImport(routes, one, "imports into a virtual host");
   }
 
   private void addImport(Routes routes, String path, String summary) {
     routes
-        .post(path, ADMINISTRATOR, summary + "; with dry_run only says what would happen")
+        .post(
+            path,
+            Operation.IMPORT_DEFINITIONS,
+            summary + "; with dry_run only says what would happen")
         .query("dry_run boolean", "skip_refused boolean")
         .body(FIELDS.stream().map(field -> field.replace("?", "") + "?").toArray(String[]::new))
         .reply(Map.of(204, Schema.NONE, 200, Schema.of(ImportReportView.class)), this::put);

@@ -1,11 +1,10 @@
 package io.quorate.admin.http;
 
-import io.quorate.admin.service.Right;
+import io.quorate.admin.service.Operation;
 import io.vertx.core.http.HttpMethod;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,15 +20,12 @@ import org.jspecify.annotations.Nullable;
 record Endpoint(
     HttpMethod method,
     String path,
-    Right right,
+    Operation operation,
     String summary,
     List<String> query,
     List<String> body,
     Map<Integer, Schema> replies,
     Action action) {
-
-  private static final Pattern OF_CLIENTS =
-      Pattern.compile("(/stream|/vhosts/:vhost)?/(connections|channels|consumers|publishers)");
 
   /** Handles a call. It can throw what its future would fail with. */
   @FunctionalInterface
@@ -63,34 +59,17 @@ record Endpoint(
     }
   }
 
-  /** Whether it can change something. The audit log has such calls. */
-  boolean isChange() {
-    return !method.equals(HttpMethod.GET) && !path.endsWith("/transform");
+  /** Its name in the audit log. */
+  String name() {
+    return method + " " + path;
   }
 
-  /** Whether it is a step of a login, which no user makes yet. */
-  boolean isSignOn() {
-    return right == Right.OPEN && !method.equals(HttpMethod.GET);
+  boolean hasField(String name) {
+    return body.stream().anyMatch(field -> field.startsWith(name + " "));
   }
 
   boolean hasParameter(String name) {
     return query.stream().anyMatch(parameter -> parameter.startsWith(name + " "));
-  }
-
-  /** Whether it takes or returns a file, which can be large and take minutes. */
-  boolean isFile() {
-    return path.startsWith("/definitions") || path.equals(DefinitionsResource.FORMER_PATH);
-  }
-
-  /** Whether its work grows with a whole cluster, so that the timeout of requests is too short. */
-  boolean isLong() {
-    return isFile() || (method.equals(HttpMethod.PUT) && path.equals("/migration"));
-  }
-
-  /** Whether it collects the clients of all nodes or all bindings, even if it needs only one. */
-  boolean isBulky() {
-    return OF_CLIENTS.matcher(path).lookingAt()
-        || (path.contains("/bindings") && replies.values().stream().anyMatch(Schema::isList));
   }
 
   boolean isOfVhost() {

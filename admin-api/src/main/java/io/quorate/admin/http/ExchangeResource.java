@@ -1,8 +1,7 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.MANAGEMENT;
-
 import io.quorate.admin.definitions.JsonItem;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Traffic;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import java.util.List;
@@ -33,20 +32,20 @@ final class ExchangeResource implements Routes.Resource {
   @Override
   public void addTo(Routes routes) {
     routes
-        .get("/exchanges", MANAGEMENT, "exchanges of all virtual hosts")
+        .get("/exchanges", Operation.LIST_EXCHANGES, "exchanges of all virtual hosts")
         .query(Call.DISABLE_STATS)
         .listLater(ExchangeView.class, this::list);
     routes
-        .get("/exchanges/:vhost", MANAGEMENT, "exchanges of a virtual host")
+        .get("/exchanges/:vhost", Operation.LIST_EXCHANGES, "exchanges of a virtual host")
         .query(Call.DISABLE_STATS)
         .listLater(ExchangeView.class, this::list);
     String one = "/exchanges/:vhost/:exchange";
     routes
-        .get(one, MANAGEMENT, "an exchange")
+        .get(one, Operation.LIST_EXCHANGES, "an exchange")
         .query(Call.DISABLE_STATS)
         .oneLater(ExchangeView.class, this::get);
     routes
-        .put(one, MANAGEMENT, "declares an exchange")
+        .put(one, Operation.DECLARE_EXCHANGE, "declares an exchange")
         .body(
             "type string?",
             "durable boolean?",
@@ -55,7 +54,7 @@ final class ExchangeResource implements Routes.Resource {
             "arguments object?")
         .created(this::declare);
     routes
-        .delete(one, MANAGEMENT, "deletes an exchange")
+        .delete(one, Operation.DELETE_EXCHANGE, "deletes an exchange")
         .query("if-unused boolean")
         .done(this::delete);
   }

@@ -1,9 +1,8 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.ADMINISTRATOR;
-import static io.quorate.admin.service.Right.MANAGEMENT;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.quorate.admin.service.Operation;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -61,22 +60,31 @@ final class FeatureResource implements Routes.Resource {
   @Override
   public void addTo(Routes routes) {
     routes
-        .get("/feature-flags", MANAGEMENT, "features of RabbitMQ that clients ask for")
+        .get("/feature-flags", Operation.GET_OVERVIEW, "features of RabbitMQ that clients ask for")
         .query("all boolean")
         .list(FeatureFlagView.class, FeatureResource::list);
     routes
-        .put("/feature-flags/:feature/enable", ADMINISTRATOR, "does nothing: no feature needs it")
+        .put(
+            "/feature-flags/:feature/enable",
+            Operation.UPGRADE,
+            "does nothing: no feature needs it")
         .done(FeatureResource::enable);
     routes
-        .post("/rebalance/queues", ADMINISTRATOR, "does nothing: leaders are balanced all the time")
+        .post(
+            "/rebalance/queues",
+            Operation.TRANSFER_LEADER,
+            "does nothing: leaders are balanced all the time")
         .done(call -> completedFuture(true));
     for (String path : List.of("/reset", "/reset/:node")) {
       routes
-          .delete(path, ADMINISTRATOR, "does nothing: there is no database of statistics")
+          .delete(
+              path, Operation.RESET_STATISTICS, "does nothing: there is no database of statistics")
           .done(call -> completedFuture(true));
     }
     for (String path : MISSING) {
-      routes.get(path, MANAGEMENT, "always empty").list(NothingView.class, call -> List.of());
+      routes
+          .get(path, Operation.GET_OVERVIEW, "always empty")
+          .list(NothingView.class, call -> List.of());
     }
   }
 

@@ -1,14 +1,13 @@
 package io.quorate.admin.http;
 
 import static io.quorate.admin.definitions.GlobalParameters.CLUSTER_NAME;
-import static io.quorate.admin.service.Right.ADMINISTRATOR;
-import static io.quorate.admin.service.Right.POLICYMAKER;
 
 import com.google.gson.JsonElement;
 import io.quorate.admin.definitions.GlobalParameters;
 import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.Json;
 import io.quorate.admin.service.LocalNode;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.CatalogChange;
 import java.util.List;
@@ -25,24 +24,29 @@ record GlobalParameterResource(Services services, LocalNode node) implements Rou
     String one = "/global-parameters/:parameter";
     Map<Integer, Schema> replies = Map.of(201, Schema.NONE, 204, Schema.NONE);
     routes
-        .get("/global-parameters", POLICYMAKER, "global parameters")
+        .get("/global-parameters", Operation.GET_PARAMETER, "global parameters")
         .list(GlobalParameterView.class, this::list);
     routes
-        .get(one, POLICYMAKER, "a global parameter")
+        .get(one, Operation.GET_PARAMETER, "a global parameter")
         .oneLater(
             GlobalParameterView.class,
             call ->
                 call.find(
                     () -> list(call).stream().findFirst().orElse(null), "parameter_not_found"));
     routes
-        .put(one, ADMINISTRATOR, "sets a global parameter")
+        .put(one, Operation.CHANGE_GLOBAL_PARAMETER, "sets a global parameter")
         .body("value string|number|boolean|object|array")
         .reply(replies, call -> put(call, call.path("parameter"), "value"));
     routes
-        .put("/cluster-name", ADMINISTRATOR, "sets the name that this API shows for the cluster")
+        .put(
+            "/cluster-name",
+            Operation.CHANGE_GLOBAL_PARAMETER,
+            "sets the name that this API shows for the cluster")
         .body("name string")
         .reply(replies, call -> put(call, CLUSTER_NAME, "name"));
-    routes.delete(one, ADMINISTRATOR, "deletes a global parameter").done(this::delete);
+    routes
+        .delete(one, Operation.CHANGE_GLOBAL_PARAMETER, "deletes a global parameter")
+        .done(this::delete);
   }
 
   private List<GlobalParameterView> list(Call call) {

@@ -1,14 +1,10 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.MANAGEMENT;
-import static io.quorate.admin.service.Right.MONITORING;
-import static io.quorate.admin.service.Right.OPEN;
-
 import com.google.gson.JsonObject;
 import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.Json;
 import io.quorate.admin.service.LocalNode;
-import io.quorate.admin.service.Right;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.ClusterStatus.Group;
@@ -52,71 +48,101 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
   @Override
   public void addTo(Routes routes) {
     routes
-        .get("/aliveness-test/:vhost", MANAGEMENT, "whether queues can be used")
+        .get("/aliveness-test/:vhost", Operation.GET_OVERVIEW, "whether queues can be used")
         .oneLater(StatusView.class, this::aliveness);
     routes
-        .get("/healthchecks/node", MONITORING, "whether queues can be used")
+        .get("/healthchecks/node", Operation.GET_STATUS, "whether queues can be used")
         .oneLater(StatusView.class, this::aliveness);
     routes
-        .get("/healthchecks/node/:node", MONITORING, "whether queues can be used")
+        .get("/healthchecks/node/:node", Operation.GET_STATUS, "whether queues can be used")
         .oneLater(StatusView.class, this::aliveness);
     for (String path : List.of("initialized", "initialized/with-data")) {
-      check(routes, "metadata-store/" + path, MANAGEMENT, "this node accepts clients", this::ready);
+      check(
+          routes,
+          "metadata-store/" + path,
+          Operation.CHECK_HEALTH,
+          "this node accepts clients",
+          this::ready);
     }
     for (String path : List.of("all-vhosts", "vhost/:vhost")) {
       for (String pattern : List.of("", "/pattern/:pattern")) {
         String name = "quorum-queues-without-elected-leaders/" + path + pattern;
-        check(routes, name, MANAGEMENT, "all replicated queues have a leader", this::leaders);
+        check(
+            routes,
+            name,
+            Operation.CHECK_HEALTH,
+            "all replicated queues have a leader",
+            this::leaders);
       }
     }
-    check(routes, "alarms", MANAGEMENT, "no node has an alarm", this::alarms);
-    check(routes, "local-alarms", MANAGEMENT, "this node has no alarm", this::localAlarms);
+    check(routes, "alarms", Operation.CHECK_HEALTH, "no node has an alarm", this::alarms);
+    check(
+        routes,
+        "local-alarms",
+        Operation.CHECK_HEALTH,
+        "this node has no alarm",
+        this::localAlarms);
     // a virtual host is in the catalog, so none can be down by itself; liveness probes use it
     check(
         routes,
         "virtual-hosts",
-        MANAGEMENT,
+        Operation.CHECK_HEALTH,
         "all virtual hosts run",
         call -> unlessStalled(HealthCheck.LIVENESS));
     check(
         routes,
         "node-is-quorum-critical",
-        MANAGEMENT,
+        Operation.CHECK_HEALTH,
         "this node can be stopped",
         this::quorumCritical);
     check(
         routes,
         "port-listener/:port",
-        MANAGEMENT,
+        Operation.CHECK_HEALTH,
         "this node has an open port",
         this::portListener);
     check(
         routes,
         "protocol-listener/:protocol",
-        MANAGEMENT,
+        Operation.CHECK_HEALTH,
         "this node speaks a protocol",
         this::protocolListener);
-    check(routes, "ready-to-serve-clients", OPEN, "this node accepts clients", this::ready);
-    check(routes, "is-in-service", OPEN, "this node accepts clients", this::ready);
-    check(routes, "reached-target-cluster-size", OPEN, "all nodes are reachable", this::allNodes);
+    check(
+        routes,
+        "ready-to-serve-clients",
+        Operation.CHECK_READINESS,
+        "this node accepts clients",
+        this::ready);
+    check(
+        routes,
+        "is-in-service",
+        Operation.CHECK_READINESS,
+        "this node accepts clients",
+        this::ready);
+    check(
+        routes,
+        "reached-target-cluster-size",
+        Operation.CHECK_READINESS,
+        "all nodes are reachable",
+        this::allNodes);
     check(
         routes,
         "below-node-connection-limit",
-        OPEN,
+        Operation.CHECK_READINESS,
         "this node accepts another connection",
         this::belowConnectionLimit);
     check(
         routes,
         "certificate-expiration/:within/:unit",
-        MANAGEMENT,
+        Operation.CHECK_HEALTH,
         "the certificate of this node is valid for so many days, weeks, months or years",
         this::certificate);
   }
 
   private static void check(
-      Routes routes, String name, Right right, String summary, Endpoint.Action action) {
+      Routes routes, String name, Operation operation, String summary, Endpoint.Action action) {
     routes
-        .get("/health/checks/" + name, right, summary)
+        .get("/health/checks/" + name, operation, summary)
         .reply(
             Map.of(200, Schema.of(StatusView.class), 503, Schema.of(FailedCheckView.class)),
             action);

@@ -6,13 +6,13 @@ import io.quorate.admin.service.Admission;
 import io.quorate.admin.service.BulkyCalls;
 import io.quorate.admin.service.CallMemory;
 import io.quorate.admin.service.LocalNode;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.AnswerPendingException;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.SignOn;
 import io.quorate.raftqueue.api.UserDefinition;
-import io.quorate.raftqueue.api.access.AuditLog;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.tls.ServerTls;
 import io.quorate.raftqueue.settings.SettingValues;
@@ -52,9 +52,6 @@ public final class HttpApi implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HttpApi.class);
 
   private static final long SAMPLE_MS = Series.STEP * 1_000L;
-
-  /** Characters of a request in the audit log. */
-  private static final int MAX_DETAILS = 1_000;
 
   /** Strangers send these bodies, and admin.max-calls does not count them. */
   private static final int SIGN_ON_BYTES = 16 * 1024;
@@ -181,7 +178,7 @@ public final class HttpApi implements AutoCloseable {
         context,
         Admission.of(services.broker(), () -> login.authorize(context, endpoint)),
         admission -> {
-          if (endpoint.isSignOn() || admit(context)) {
+          if (isSignOn(endpoint) || admit(context)) {
             context.put(ADMISSION, admission).next();
           }
         });
@@ -237,7 +234,7 @@ public final class HttpApi implements AutoCloseable {
   }
 
   private void read(RoutingContext context, Endpoint endpoint) {
-    CallMemory memory = new CallMemory(services.broker().memory(), endpoint.isFile());
+    CallMemory memory = new CallMemory(services.broker().memory(), isFile(endpoint));
     BodyReader reader = new BodyReader(context, memory, bodyLimit(endpoint), timeoutMs());
     context.addEndHandler(
         ended -> {
@@ -255,12 +252,12 @@ public final class HttpApi implements AutoCloseable {
   }
 
   private BodyReader.Limit bodyLimit(Endpoint endpoint) {
-    if (endpoint.isFile()) {
+    if (isFile(endpoint)) {
       long bytes = CallMemory.maxDefinitionsBytes(services);
       return new BodyReader.Limit(bytes, CallMemory.whyTooLarge(bytes));
     }
     return new BodyReader.Limit(
-        endpoint.isSignOn() ? SIGN_ON_BYTES : settings.get(HttpSettings.BODY_BYTES));
+        isSignOn(endpoint) ? SIGN_ON_BYTES : settings.get(HttpSettings.BODY_BYTES));
   }
 
   private void run(RoutingContext context, Endpoint endpoint) {
@@ -272,7 +269,7 @@ public final class HttpApi implements AutoCloseable {
       return;
     }
     Context loop = context.vertx().getOrCreateContext();
-    boolean isBulky = endpoint.isBulky() || call.flag("use_regex");
+    boolean isBulky = endpoint.operation().cost() == Operation.Cost.LIST || call.flag("use_regex");
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
     context.addEndHandler(result -> ended.complete(true));
     CallMemory rows = lists.newMemory();
@@ -288,7 +285,7 @@ public final class HttpApi implements AutoCloseable {
                       rows.holdReply(reply.heldBytes()); // before the next call gets the turn
                       return reply;
                     });
-    long longestMs = endpoint.isLong() ? AdminSettings.LONG_CALL_MS : timeoutMs();
+    long longestMs = endpoint.operation().timeoutMs(timeoutMs());
     Runnable endBusy = BusyConnection.begin(context.request().connection());
     CompletableFuture<Reply> work =
         CompletableFuture.supplyAsync(() -> requireVhost(call, endpoint), executor)
@@ -301,9 +298,14 @@ public final class HttpApi implements AutoCloseable {
     work.whenComplete(
         (reply, failure) -> {
           HttpError error = failure == null ? null : HttpError.of(failure, longestMs);
-          if (endpoint.isSignOn() ? error != null : endpoint.isChange()) {
-            audit(context, endpoint, call, error);
-          }
+          endpoint
+              .operation()
+              .audit(
+                  endpoint.name(),
+                  error == null ? null : error.reason(),
+                  call.user().name(),
+                  context.request().remoteAddress().hostAddress(),
+                  () -> call.sentPath() + " " + auditedBody(call, endpoint));
           loop.runOnContext(
               done -> {
                 endBusy.run();
@@ -339,7 +341,7 @@ public final class HttpApi implements AutoCloseable {
         query,
         headers,
         Bodies.text(
-            context.remove(BODY), headers.getOrDefault("content-type", ""), endpoint.isFile()),
+            context.remove(BODY), headers.getOrDefault("content-type", ""), isFile(endpoint)),
         settings.millis(AdminSettings.STATS_TIMEOUT),
         () -> !context.response().closed() && System.nanoTime() - lastStepNanos < 0);
   }
@@ -358,27 +360,24 @@ public final class HttpApi implements AutoCloseable {
     return settings.millis(AdminSettings.REQUEST_TIMEOUT);
   }
 
-  private static void audit(
-      RoutingContext context, Endpoint endpoint, Call call, @Nullable HttpError error) {
-    String body = endpoint.isFile() || endpoint.isSignOn() ? "" : auditedBody(call);
-    String details = context.request().path() + " " + body;
-    AuditLog.write(
-        endpoint.method() + " " + endpoint.path(),
-        error == null ? "done" : error.reason(),
-        call.user().name(),
-        context.request().remoteAddress().hostAddress(),
-        details.substring(0, Math.min(details.length(), MAX_DETAILS)));
+  private static boolean isSignOn(Endpoint endpoint) {
+    return endpoint.operation().kind() == Operation.Kind.SIGN_ON;
   }
 
-  private static String auditedBody(Call call) {
+  private static boolean isFile(Endpoint endpoint) {
+    return endpoint.operation().cost() == Operation.Cost.FILE;
+  }
+
+  /** A field that the route does not declare is left out too, because it may be a secret. */
+  private static String auditedBody(Call call, Endpoint endpoint) {
+    if (isFile(endpoint)) {
+      return "";
+    }
     try {
-      JsonObject shown = call.body().json().deepCopy();
-      List.copyOf(shown.keySet()).stream()
-          .filter(key -> key.matches(".*(password|secret|ur[il]).*|payload"))
-          .forEach(shown::remove);
-      if (ParameterResource.mayHaveSecrets(call) || call.path().containsKey("parameter")) {
-        shown.remove("value");
-      }
+      JsonObject shown = call.body().json();
+      shown
+          .keySet()
+          .removeIf(field -> !endpoint.hasField(field) || endpoint.operation().isSecret(field));
       return shown.toString();
     } catch (RuntimeException e) {
       return ""; // the reply says what is wrong with it

@@ -45,21 +45,19 @@ final class HttpLogin {
   /** The user, if it may call the endpoint. Fails as {@link AdminLogin#authorize}. */
   CompletableFuture<UserDefinition> authorize(RoutingContext context, Endpoint endpoint) {
     HttpServerRequest request = context.request();
-    String name = endpoint.method() + " " + endpoint.path();
-    if (endpoint.right() == Right.OPEN) {
+    if (endpoint.operation().right() == Right.OPEN) {
       return completedFuture(NO_USER);
     }
     AdminLogin.Client client = client(request);
     String token = sessionToken(request);
     if (token == null) {
-      return login.authorize(client, name, endpoint.right(), isStrict(endpoint));
+      return login.authorize(client, endpoint.name(), endpoint.operation());
     }
     CompletableFuture<ClusterSessions.Found> session = sessions.use(token);
     context.put(SESSION, session);
     return session.thenCompose(
         found ->
-            login.authorize(
-                withSession(client, found), name, endpoint.right(), isStrict(endpoint)));
+            login.authorize(withSession(client, found), endpoint.name(), endpoint.operation()));
   }
 
   private static AdminLogin.Client withSession(
@@ -80,16 +78,6 @@ final class HttpLogin {
         && RefusedException.cause(failure) instanceof LoginRefusedException) {
       context.response().putHeader("WWW-Authenticate", REALM);
     }
-  }
-
-  /** See {@link AdminLogin#authorize}. A session only keeps credentials, and gives no right. */
-  private static boolean isStrict(Endpoint endpoint) {
-    boolean showsContent =
-        endpoint.isFile()
-            || endpoint.path().startsWith("/global-parameters")
-            || endpoint.path().endsWith("/messages")
-            || endpoint.path().endsWith("/transform");
-    return (endpoint.isChange() || showsContent) && !endpoint.path().endsWith("/session");
   }
 
   private AdminLogin.Client client(HttpServerRequest request) {

@@ -1,10 +1,8 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.ADMINISTRATOR;
-import static io.quorate.admin.service.Right.MONITORING;
-
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.service.ClusterSummary;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.Disk;
 import io.quorate.admin.v1.GetStatusResponse;
@@ -80,35 +78,35 @@ record MaintenanceResource(Services services) implements Routes.Resource {
   @Override
   public void addTo(Routes routes) {
     routes
-        .get("/quorate/v1/cluster", MONITORING, "health, nodes and Raft groups")
+        .get("/quorate/v1/cluster", Operation.GET_STATUS, "health, nodes and Raft groups")
         .oneLater(
             ClusterHealthView.class,
             call -> services.groups().all(call.statsMs()).thenApply(this::health));
     routes
         .put(
             "/quorate/v1/nodes/:node/state",
-            ADMINISTRATOR,
+            Operation.SET_NODE_STATE,
             "drains, activates, replaces or removes a node; with plan only says what would move")
         .body("state string", "plan boolean?")
         .oneLater(NodeChangeView.class, this::setNodeState);
     routes
         .put(
             "/quorate/v1/groups/:group/leader",
-            ADMINISTRATOR,
+            Operation.TRANSFER_LEADER,
             "transfers the leadership of a Raft group to the replica on a node")
         .body("node integer")
         .oneLater(LeaderView.class, this::transferLeader);
     routes
         .put(
             "/quorate/v1/queues/:vhost/:name/shard-move",
-            ADMINISTRATOR,
+            Operation.MOVE_QUEUE,
             "starts to move a queue to another shard; with plan only says what would be copied")
         .body("shard integer", "plan boolean?")
         .oneLater(QueueMoveView.class, this::startMove);
     routes
         .delete(
             "/quorate/v1/queues/:vhost/:name/shard-move",
-            ADMINISTRATOR,
+            Operation.MOVE_QUEUE,
             "cancels the move of a queue, unless its messages are copied already")
         .oneLater(
             QueueMoveView.class, call -> move(call, MoveQueueRequest.newBuilder().setCancel(true)));

@@ -1,12 +1,11 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.MANAGEMENT;
-
 import com.google.protobuf.ByteString;
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.Json;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
@@ -97,7 +96,7 @@ record MessageResource(Services services) implements Routes.Resource {
     routes
         .get(
             "/quorate/v1/queues/:vhost/:queue/messages",
-            MANAGEMENT,
+            Operation.PEEK_MESSAGES,
             "reads messages and leaves them in the queue")
         .query("position integer", "backwards boolean", "count integer", "body_bytes integer")
         .query("from string")
@@ -105,14 +104,14 @@ record MessageResource(Services services) implements Routes.Resource {
     routes
         .post(
             "/quorate/v1/queues/:vhost/:queue/cancel-delayed",
-            MANAGEMENT,
+            Operation.CANCEL_DELAYED_MESSAGES,
             "removes the delayed messages whose header x-delay-key has a value")
         .body("key string")
         .oneLater(CancelledView.class, this::cancelDelayed);
     routes
         .post(
             "/quorate/v1/transform",
-            MANAGEMENT,
+            Operation.GET_TRANSFORMED_MESSAGE,
             "tries the steps of a transformation on a message, which is not published")
         .body("steps string", "payload string", "payload_encoding string?")
         .body("exchange string?", "routing_key string?", "properties object?")
@@ -120,14 +119,14 @@ record MessageResource(Services services) implements Routes.Resource {
     routes
         .post(
             "/queues/:vhost/:queue/get",
-            MANAGEMENT,
+            Operation.GET_MESSAGES,
             "gets messages, which leave the queue or are requeued")
         .body("count integer?", "ackmode string?", "encoding string?", "truncate integer?")
         .reply(Map.of(200, Schema.of(MessageView.class).list()), this::get);
     routes
         .post(
             "/exchanges/:vhost/:exchange/publish",
-            MANAGEMENT,
+            Operation.PUBLISH_MESSAGE,
             "publishes a message and waits for its confirm")
         .body(
             "routing_key string",

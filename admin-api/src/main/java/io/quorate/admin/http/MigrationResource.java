@@ -1,12 +1,10 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.ADMINISTRATOR;
-import static io.quorate.admin.service.Right.MONITORING;
-
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.http.DefinitionsResource.ImportReportView;
 import io.quorate.admin.service.MigrationControl;
 import io.quorate.admin.service.MigrationView;
+import io.quorate.admin.service.Operation;
 import io.quorate.raftqueue.api.admin.Migrations;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,10 +23,10 @@ record MigrationResource(MigrationControl control) implements Routes.Resource {
   @Override
   public void addTo(Routes routes) {
     routes
-        .get("/migration", MONITORING, "the progress of the move from RabbitMQ")
+        .get("/migration", Operation.GET_MIGRATION, "the progress of the move from RabbitMQ")
         .oneLater(MigrationView.class, call -> control.status(call.statsMs()));
     routes
-        .put("/migration", ADMINISTRATOR, "starts the move from RabbitMQ, or plans it")
+        .put("/migration", Operation.START_MIGRATION, "starts the move from RabbitMQ, or plans it")
         .body(
             "url string",
             "amqp_url string?",
@@ -40,11 +38,14 @@ record MigrationResource(MigrationControl control) implements Routes.Resource {
             "amqp10_queues string?")
         .oneLater(MigrationStartView.class, this::start);
     routes
-        .post("/migration/finish", ADMINISTRATOR, "pulls the rest of the messages from RabbitMQ")
+        .post(
+            "/migration/finish",
+            Operation.END_MIGRATION,
+            "pulls the rest of the messages from RabbitMQ")
         .body("force boolean?", "now boolean?")
         .oneLater(MigrationView.class, call -> end(call, false));
     routes
-        .post("/migration/abort", ADMINISTRATOR, "pushes all messages back to RabbitMQ")
+        .post("/migration/abort", Operation.END_MIGRATION, "pushes all messages back to RabbitMQ")
         .body("force boolean?", "now boolean?")
         .oneLater(MigrationView.class, call -> end(call, true));
   }

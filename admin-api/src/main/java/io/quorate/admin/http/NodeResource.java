@@ -1,10 +1,9 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.MONITORING;
-
 import io.quorate.admin.service.Json;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.NodeUsage;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.Release;
@@ -88,13 +87,13 @@ record NodeResource(Services services) implements Routes.Resource {
 
   @Override
   public void addTo(Routes routes) {
-    routes.get("/nodes", MONITORING, "all nodes").listLater(NodeView.class, this::nodes);
-    routes.get("/nodes/:node", MONITORING, "a node").oneLater(NodeView.class, this::node);
+    routes.get("/nodes", Operation.GET_STATUS, "all nodes").listLater(NodeView.class, this::nodes);
+    routes.get("/nodes/:node", Operation.GET_STATUS, "a node").oneLater(NodeView.class, this::node);
     routes
-        .get("/nodes/:node/memory", MONITORING, "the memory of a node")
+        .get("/nodes/:node/memory", Operation.GET_STATUS, "the memory of a node")
         .oneLater(NodeMemoryView.class, call -> usage(call).thenApply(NodeResource::memory));
     routes
-        .get("/auth/attempts/:node", MONITORING, "logins of AMQP clients to a node")
+        .get("/auth/attempts/:node", Operation.GET_STATUS, "logins of AMQP clients to a node")
         .listLater(AuthenticationAttemptsView.class, this::logins);
   }
 

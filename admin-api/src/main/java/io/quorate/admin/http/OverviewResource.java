@@ -1,16 +1,16 @@
 package io.quorate.admin.http;
 
-import io.quorate.raftqueue.api.QueueRole;
-import static io.quorate.admin.service.Right.MANAGEMENT;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.quorate.admin.definitions.GlobalParameters;
 import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.NodeUsage;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.Release;
 import java.util.Collection;
@@ -56,16 +56,17 @@ record OverviewResource(Services services, LocalNode node, History history)
   @Override
   public void addTo(Routes routes) {
     routes
-        .get("/overview", MANAGEMENT, "totals and versions")
+        .get("/overview", Operation.GET_OVERVIEW, "totals and versions")
         .query(Samples.PARAMETERS)
         .oneLater(OverviewView.class, this::overview);
     routes
-        .get("/version", Right.OPEN, "the version of RabbitMQ that Quorate imitates")
+        .get(
+            "/version", Operation.DESCRIBE_SERVICE, "the version of RabbitMQ that Quorate imitates")
         .reply(
             Map.of(200, Endpoint.Schema.TEXT),
             call -> completedFuture(Reply.ok(Release.RABBITMQ_VERSION)));
     routes
-        .get("/cluster-name", MANAGEMENT, "the name of the cluster")
+        .get("/cluster-name", Operation.GET_OVERVIEW, "the name of the cluster")
         .one(ClusterNameView.class, call -> new ClusterNameView(clusterName()));
   }
 
@@ -121,7 +122,9 @@ record OverviewResource(Services services, LocalNode node, History history)
   }
 
   private List<QueueDefinition> countedQueues(Call call) {
-    return services.queuesVisibleTo(call.user()).stream().filter(one -> one.has(QueueRole.Rule.IS_COUNTED)).toList();
+    return services.queuesVisibleTo(call.user()).stream()
+        .filter(one -> one.has(QueueRole.Rule.IS_COUNTED))
+        .toList();
   }
 
   private OverviewView describe(Call call, Collection<NodeUsage> nodes, QueueStats queues) {

@@ -1,10 +1,9 @@
 package io.quorate.admin.http;
 
 import static io.quorate.admin.service.Right.ADMINISTRATOR;
-import static io.quorate.admin.service.Right.POLICYMAKER;
 
-import com.google.gson.JsonObject;
-import io.quorate.admin.service.Json;
+import io.quorate.admin.definitions.JsonItem;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.PolicyDefinition;
@@ -27,7 +26,7 @@ record ParameterResource(Services services) implements Routes.Resource {
   record ParameterView(String vhost, String component, String name, Object value) {}
 
   private static final String VHOST_LIMITS = "vhost-limits";
-  static final String OPERATOR_POLICY = "operator_policy";
+  private static final String OPERATOR_POLICY = "operator_policy";
 
   /** The only parameter with the limits of a virtual host. */
   private static final String LIMITS = "limits";
@@ -35,26 +34,32 @@ record ParameterResource(Services services) implements Routes.Resource {
   @Override
   public void addTo(Routes routes) {
     routes
-        .get("/parameters", POLICYMAKER, "parameters, without their secrets")
+        .get("/parameters", Operation.LIST_PARAMETERS, "parameters, without their secrets")
         .list(ParameterView.class, this::all);
     routes
-        .get("/parameters/:component", POLICYMAKER, "parameters of a kind, such as shovel")
+        .get(
+            "/parameters/:component",
+            Operation.LIST_PARAMETERS,
+            "parameters of a kind, such as shovel")
         .list(ParameterView.class, this::all);
     routes
-        .get("/parameters/:component/:vhost", POLICYMAKER, "parameters of a virtual host")
+        .get(
+            "/parameters/:component/:vhost",
+            Operation.LIST_PARAMETERS,
+            "parameters of a virtual host")
         .list(ParameterView.class, this::all);
     String one = "/parameters/:component/:vhost/:name";
     routes
-        .get(one, POLICYMAKER, "a parameter; with its secrets for an administrator")
+        .get(one, Operation.GET_PARAMETER, "a parameter; with its secrets for an administrator")
         .oneLater(ParameterView.class, this::find);
     routes
         .put(
             one,
-            POLICYMAKER,
+            Operation.SET_PARAMETER,
             "sets a parameter; limits and operator policies need an administrator")
         .body("value object|array")
         .created(this::put);
-    routes.delete(one, POLICYMAKER, "deletes a parameter").done(this::delete);
+    routes.delete(one, Operation.DELETE_PARAMETER, "deletes a parameter").done(this::delete);
   }
 
   /** Those that the user sees, and that the path names. */
@@ -86,8 +91,8 @@ record ParameterResource(Services services) implements Routes.Resource {
   }
 
   /** Whether the path names a parameter that is not known to be harmless. */
-  static boolean mayHaveSecrets(Call call) {
-    return !Set.of("", VHOST_LIMITS, OPERATOR_POLICY).contains(call.path("component"));
+  private static boolean mayHaveSecrets(Call call) {
+    return !Set.of(VHOST_LIMITS, OPERATOR_POLICY).contains(call.path("component"));
   }
 
   private CompletableFuture<ParameterView> find(Call call) {
@@ -121,14 +126,16 @@ record ParameterResource(Services services) implements Routes.Resource {
           .put(call.user(), call.vhost(), call.path("component"), call.path("name"), value, false);
     }
     requireAdministrator(call);
+    JsonItem body = call.body().require("value");
+    if (call.path("component").equals(OPERATOR_POLICY)) {
+      return new PolicyResource(services, true).put(call, call.path("name"), body.item("value"));
+    }
     boolean isNew = all(call).isEmpty();
-    JsonObject value = call.body().require("value").item("value").json();
-    var parameter =
-        new ParameterView(call.vhost(), call.path("component"), call.path("name"), value);
+    Map<String, Long> limits = body.limits("value");
     return services
-        .definitions()
+        .changes()
         .by(call.user())
-        .put("parameters", Json.ofRecord(parameter))
+        .changeVhost(call.vhost(), vhost -> vhost.withLimits(limits), false)
         .thenApply(done -> isNew);
   }
 

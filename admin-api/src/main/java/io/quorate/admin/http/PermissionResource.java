@@ -1,10 +1,10 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.ADMINISTRATOR;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import com.google.gson.JsonObject;
 import io.quorate.admin.definitions.CatalogChanges;
+import io.quorate.admin.definitions.PermissionItem;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.UserDefinition;
@@ -34,43 +34,48 @@ record PermissionResource(Services services) implements Routes.Resource {
     addList(routes, "/users/:user/permissions", "permissions of a user");
     String one = "/permissions/:vhost/:user";
     routes
-        .get(one, ADMINISTRATOR, "permissions of a user in a virtual host")
+        .get(one, Operation.LIST_USERS, "permissions of a user in a virtual host")
         .oneLater(PermissionsView.class, call -> call.find(() -> granted(call), NOT_FOUND));
     routes
-        .put(one, ADMINISTRATOR, "sets permissions")
+        .put(one, Operation.SET_PERMISSIONS, "sets permissions")
         .body("configure string", "write string", "read string")
-        .created(call -> put(call, "permissions", granted(call) == null));
-    routes.delete(one, ADMINISTRATOR, "removes permissions").done(this::revoke);
+        .created(call -> put(call, item(call)::grant, granted(call) == null));
+    routes.delete(one, Operation.DELETE_PERMISSIONS, "removes permissions").done(this::revoke);
 
     String topics = "/topic-permissions/:vhost/:user";
     addTopics(routes, "/topic-permissions", "topic permissions");
     addTopics(routes, "/vhosts/:vhost/topic-permissions", "topic permissions in a virtual host");
     addTopics(routes, "/users/:user/topic-permissions", "topic permissions of a user");
     routes
-        .get(topics, ADMINISTRATOR, "topic permissions of a user in a virtual host")
+        .get(topics, Operation.LIST_USERS, "topic permissions of a user in a virtual host")
         .listLater(TopicPermissionsView.class, PermissionResource::findTopics);
     routes
-        .put(topics, ADMINISTRATOR, "sets topic permissions")
+        .put(topics, Operation.SET_PERMISSIONS, "sets topic permissions")
         .body("exchange string", "write string", "read string")
-        .created(call -> put(call, "topic_permissions", !hasTopics(call)));
-    routes.delete(topics, ADMINISTRATOR, "removes topic permissions").done(this::revokeTopics);
+        .created(call -> put(call, item(call)::grantTopics, !hasTopics(call)));
     routes
-        .get(topics + "/:exchange", ADMINISTRATOR, "topic permissions for an exchange")
+        .delete(topics, Operation.DELETE_PERMISSIONS, "removes topic permissions")
+        .done(this::revokeTopics);
+    routes
+        .get(topics + "/:exchange", Operation.LIST_USERS, "topic permissions for an exchange")
         .listLater(TopicPermissionsView.class, PermissionResource::findTopics);
     routes
-        .delete(topics + "/:exchange", ADMINISTRATOR, "removes topic permissions for an exchange")
+        .delete(
+            topics + "/:exchange",
+            Operation.DELETE_PERMISSIONS,
+            "removes topic permissions for an exchange")
         .done(this::revokeTopics);
   }
 
   private void addList(Routes routes, String path, String summary) {
     routes
-        .get(path, ADMINISTRATOR, summary)
+        .get(path, Operation.LIST_USERS, summary)
         .listLater(PermissionsView.class, call -> users(call).thenApply(all -> list(call, all)));
   }
 
   private void addTopics(Routes routes, String path, String summary) {
     routes
-        .get(path, ADMINISTRATOR, summary)
+        .get(path, Operation.LIST_USERS, summary)
         .listLater(
             TopicPermissionsView.class, call -> users(call).thenApply(all -> topics(call, all)));
   }
@@ -139,11 +144,22 @@ record PermissionResource(Services services) implements Routes.Resource {
         .thenApply(one -> topics(call, one));
   }
 
-  private CompletableFuture<Boolean> put(Call call, String section, boolean isNew) {
-    JsonObject item = call.body().json();
-    item.addProperty("user", call.path("user"));
-    item.addProperty("vhost", call.vhost());
-    return services.definitions().by(call.user()).put(section, item).thenApply(done -> isNew);
+  private static PermissionItem item(Call call) {
+    return new PermissionItem(call.body(), call.vhost());
+  }
+
+  /** As in RabbitMQ, a missing user makes a bad request. */
+  private CompletableFuture<Boolean> put(
+      Call call, UnaryOperator<UserDefinition> grant, boolean isNew) {
+    String name = call.path("user");
+    if (call.catalog().user(name) == null) {
+      throw HttpError.badRequest("user '%s' does not exist".formatted(name));
+    }
+    return services
+        .changes()
+        .by(call.user())
+        .changeUser(name, grant, false)
+        .thenApply(done -> isNew);
   }
 
   private CompletableFuture<?> revoke(Call call) {

@@ -1,22 +1,25 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.ADMINISTRATOR;
-import static io.quorate.admin.service.Right.POLICYMAKER;
-
-import com.google.gson.JsonObject;
 import com.google.gson.annotations.SerializedName;
+import io.quorate.admin.definitions.JsonItem;
+import io.quorate.admin.definitions.PolicyItem;
 import io.quorate.admin.service.Json;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.PolicyChanges;
-import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.PolicyDefinition;
+import io.quorate.raftqueue.api.system.PlainText;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Policies, or operator policies. */
 record PolicyResource(Services services, boolean isOperator) implements Routes.Resource {
+
+  private static final Logger LOG = LoggerFactory.getLogger(PolicyResource.class);
 
   record PolicyView(String vhost, String name, @Json.Inline Rule rule) {}
 
@@ -39,20 +42,21 @@ record PolicyResource(Services services, boolean isOperator) implements Routes.R
   public void addTo(Routes routes) {
     String path = isOperator ? "/operator-policies" : "/policies";
     String name = isOperator ? "operator policies" : "policies";
-    Right toChange = isOperator ? ADMINISTRATOR : POLICYMAKER;
+    Operation set = isOperator ? Operation.CHANGE_OPERATOR_POLICY : Operation.SET_POLICY;
+    Operation delete = isOperator ? Operation.CHANGE_OPERATOR_POLICY : Operation.DELETE_POLICY;
     String one = path + "/:vhost/:policy";
-    routes.get(path, POLICYMAKER, name).list(PolicyView.class, this::list);
+    routes.get(path, Operation.LIST_POLICIES, name).list(PolicyView.class, this::list);
     routes
-        .get(path + "/:vhost", POLICYMAKER, name + " of a virtual host")
+        .get(path + "/:vhost", Operation.LIST_POLICIES, name + " of a virtual host")
         .list(PolicyView.class, this::list);
     routes
-        .get(one, POLICYMAKER, "one of the " + name)
+        .get(one, Operation.LIST_POLICIES, "one of the " + name)
         .oneLater(PolicyView.class, call -> find(call).thenApply(PolicyResource::describe));
     routes
-        .put(one, toChange, "sets one of the " + name)
+        .put(one, set, "sets one of the " + name)
         .body("pattern string", "definition object", "priority integer?", "apply-to string?")
         .created(this::put);
-    routes.delete(one, toChange, "deletes one of the " + name).done(this::delete);
+    routes.delete(one, delete, "deletes one of the " + name).done(this::delete);
   }
 
   private List<PolicyView> list(Call call) {
@@ -74,25 +78,20 @@ record PolicyResource(Services services, boolean isOperator) implements Routes.R
 
   private CompletableFuture<Boolean> put(Call call) {
     PolicyChanges.requireRight(call.user(), call.vhost(), isOperator);
-    String name = call.path("policy");
-    boolean isNew = services.policies().find(call.vhost(), name, isOperator) == null;
-    JsonObject item = call.body().json();
-    if (!item.has("definition")) {
+    JsonItem body = call.body();
+    if (!body.json().has("definition")) {
       throw HttpError.badRequest("'definition' is missing: expected an object");
     }
-    item.addProperty("name", name);
-    item.addProperty("vhost", call.vhost());
-    if (isOperator) {
-      item =
-          Json.ofRecord(
-              new ParameterResource.ParameterView(
-                  call.vhost(), ParameterResource.OPERATOR_POLICY, name, item));
-    }
-    return services
-        .definitions()
-        .by(call.user())
-        .put(isOperator ? "parameters" : "policies", item)
-        .thenApply(done -> isNew);
+    return put(call, call.path("policy"), body);
+  }
+
+  /** Completes with whether the policy is new. */
+  CompletableFuture<Boolean> put(Call call, String name, JsonItem item) {
+    boolean isNew = services.policies().find(call.vhost(), name, isOperator) == null;
+    PolicyDefinition policy =
+        new PolicyItem(item, warning -> LOG.warn("{}", PlainText.printable(warning)))
+            .toPolicy(call.vhost(), name, isOperator);
+    return services.policies().put(call.user(), policy, false).thenApply(done -> isNew);
   }
 
   private CompletableFuture<?> delete(Call call) {

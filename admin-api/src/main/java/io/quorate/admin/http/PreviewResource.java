@@ -1,10 +1,9 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.MANAGEMENT;
-
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import io.quorate.admin.definitions.JsonItem;
+import io.quorate.admin.service.Operation;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RoutedMessage;
@@ -30,14 +29,14 @@ final class PreviewResource implements Routes.Resource {
     routes
         .get(
             "/quorate/v1/exchanges/:vhost/:exchange/route",
-            MANAGEMENT,
+            Operation.PREVIEW_ROUTE,
             "the queues that would get a message; headers are an object in JSON")
         .query("routing_key string", "headers string")
         .oneLater(RouteView.class, PreviewResource::route);
     routes
         .get(
             "/quorate/v1/policies/:vhost/matches",
-            MANAGEMENT,
+            Operation.PREVIEW_POLICY,
             "the queues that a policy would apply to")
         .query("pattern string", "apply-to string")
         .one(MatchesView.class, PreviewResource::matches);

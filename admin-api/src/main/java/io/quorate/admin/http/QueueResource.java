@@ -1,6 +1,5 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.MANAGEMENT;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.gson.JsonElement;
@@ -9,6 +8,7 @@ import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.BulkyCalls;
 import io.quorate.admin.service.ConsumerView;
 import io.quorate.admin.service.Json;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.QueueFilter;
 import io.quorate.admin.service.QueueStatsCollector;
 import io.quorate.admin.service.Services;
@@ -112,23 +112,23 @@ record QueueResource(Services services, History history, BulkyCalls lists)
     addList(routes, "/queues/:vhost", "queues of a virtual host");
     String one = "/queues/:vhost/:queue";
     routes
-        .get(one, MANAGEMENT, "a queue")
+        .get(one, Operation.GET_QUEUE, "a queue")
         .query(Samples.PARAMETERS)
         .oneLater(Queue.class, this::get);
     routes
-        .put(one, MANAGEMENT, "declares a queue")
+        .put(one, Operation.DECLARE_QUEUE, "declares a queue")
         .body("type string?", "durable boolean?", "auto_delete boolean?", "arguments object?")
         .created(this::declare);
     routes
-        .delete(one, MANAGEMENT, "deletes a queue")
+        .delete(one, Operation.DELETE_QUEUE, "deletes a queue")
         .query("if-unused boolean", "if-empty boolean")
         .done(this::delete);
-    routes.delete(one + "/contents", MANAGEMENT, "purges a queue").done(this::purge);
+    routes.delete(one + "/contents", Operation.PURGE_QUEUE, "purges a queue").done(this::purge);
   }
 
   private void addList(Routes routes, String path, String summary) {
     routes
-        .get(path, MANAGEMENT, summary)
+        .get(path, Operation.LIST_QUEUES, summary)
         .query("filter string", "busiest boolean")
         .query(Samples.PARAMETERS)
         .listing(Queue.class, this::list);

@@ -1,8 +1,7 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.MANAGEMENT;
-
 import io.quorate.admin.definitions.JsonItem;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.QueueRepairs;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.Repair;
@@ -30,10 +29,14 @@ record RepairResource(Services services) implements Routes.Resource {
   @Override
   public void addTo(Routes routes) {
     routes
-        .put("/queues/:vhost/:queue/pause", MANAGEMENT, "stops the deliveries of a queue")
+        .put(
+            "/queues/:vhost/:queue/pause", Operation.PAUSE_QUEUE, "stops the deliveries of a queue")
         .done(call -> repairs(call).setPaused(true));
     routes
-        .put("/queues/:vhost/:queue/resume", MANAGEMENT, "lets a paused queue deliver again")
+        .put(
+            "/queues/:vhost/:queue/resume",
+            Operation.PAUSE_QUEUE,
+            "lets a paused queue deliver again")
         .done(call -> repairs(call).setPaused(false));
     add(routes, Repair.Action.DELETE, "deletes ready and delayed messages");
     add(routes, Repair.Action.MOVE, "moves ready and delayed messages to a queue", "to string");
@@ -42,7 +45,10 @@ record RepairResource(Services services) implements Routes.Resource {
 
   private void add(Routes routes, Repair.Action action, String summary, String... fields) {
     routes
-        .post("/quorate/v1/queues/:vhost/:queue/messages/" + action.label(), MANAGEMENT, summary)
+        .post(
+            "/quorate/v1/queues/:vhost/:queue/messages/" + action.label(),
+            Operation.REPAIR_MESSAGES,
+            summary)
         .body(fields)
         .body("positions array?", "all boolean?", "plan boolean?")
         .body("from_position integer?", "last_position integer?")

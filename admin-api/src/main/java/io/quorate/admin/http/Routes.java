@@ -7,7 +7,7 @@ import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.BulkyCalls;
 import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.MigrationControl;
-import io.quorate.admin.service.Right;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.SignOn;
 import io.quorate.raftqueue.api.tls.ServerTls;
@@ -79,20 +79,20 @@ final class Routes {
     return List.copyOf(routes.endpoints);
   }
 
-  Route get(String path, Right right, String summary) {
-    return new Route(HttpMethod.GET, path, right, summary);
+  Route get(String path, Operation operation, String summary) {
+    return new Route(HttpMethod.GET, path, operation, summary);
   }
 
-  Route put(String path, Right right, String summary) {
-    return new Route(HttpMethod.PUT, path, right, summary);
+  Route put(String path, Operation operation, String summary) {
+    return new Route(HttpMethod.PUT, path, operation, summary);
   }
 
-  Route post(String path, Right right, String summary) {
-    return new Route(HttpMethod.POST, path, right, summary);
+  Route post(String path, Operation operation, String summary) {
+    return new Route(HttpMethod.POST, path, operation, summary);
   }
 
-  Route delete(String path, Right right, String summary) {
-    return new Route(HttpMethod.DELETE, path, right, summary);
+  Route delete(String path, Operation operation, String summary) {
+    return new Route(HttpMethod.DELETE, path, operation, summary);
   }
 
   /** An {@link Endpoint} in the making. The method that says what it replies adds it. */
@@ -100,15 +100,15 @@ final class Routes {
 
     private final HttpMethod method;
     private final String path;
-    private final Right right;
+    private final Operation operation;
     private final String summary;
     private final List<String> query = new ArrayList<>();
     private final List<String> body = new ArrayList<>();
 
-    private Route(HttpMethod method, String path, Right right, String summary) {
+    private Route(HttpMethod method, String path, Operation operation, String summary) {
       this.method = method;
       this.path = path;
-      this.right = right;
+      this.operation = operation;
       this.summary = summary;
     }
 
@@ -169,7 +169,7 @@ final class Routes {
     }
 
     void reply(Map<Integer, Schema> replies, Action action) {
-      endpoints.add(new Endpoint(method, path, right, summary, query, body, replies, action));
+      endpoints.add(new Endpoint(method, path, operation, summary, query, body, replies, action));
     }
   }
 }

@@ -1,11 +1,11 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.OPEN;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.http.Endpoint.Schema;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Right;
 import io.quorate.raftqueue.api.SignOn;
 import java.security.MessageDigest;
@@ -53,22 +53,28 @@ final class SignOnResource implements Routes.Resource {
     String path = "/quorate/v1/sign-on";
     Map<Integer, Schema> redirect = Map.of(200, Schema.of(RedirectView.class));
     routes
-        .get("/auth", OPEN, "how browsers log in")
+        .get("/auth", Operation.DESCRIBE_SERVICE, "how browsers log in")
         .one(
             AuthView.class,
             call ->
                 new AuthView(
                     provider != null, provider == null ? null : !provider.hasPasswordForm()));
     routes
-        .post(path, OPEN, "begins a login of the web console at the provider")
+        .post(path, Operation.SIGN_ON, "begins a login of the web console at the provider")
         .body("ask_again boolean?")
         .reply(redirect, this::begin);
     routes
-        .put(path, OPEN, "begins a session of the web console with the provider's answer")
+        .put(
+            path,
+            Operation.SIGN_ON,
+            "begins a session of the web console with the provider's answer")
         .body("state string", "code string?", "error string?")
         .reply(Map.of(204, Schema.NONE), this::finish);
     routes
-        .delete(path, OPEN, "logs a browser out, and tells where it does so at the provider")
+        .delete(
+            path,
+            Operation.SIGN_ON,
+            "logs a browser out, and tells where it does so at the provider")
         .reply(redirect, this::logOut);
   }
 

@@ -1,11 +1,10 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.MANAGEMENT;
-
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.service.Clients;
 import io.quorate.admin.service.ConnectionView;
 import io.quorate.admin.service.ConsumerView.QueueName;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.StreamClients;
 import io.quorate.admin.service.StreamClients.ConnectionDetails;
@@ -35,20 +34,23 @@ record StreamResource(Services services) implements Routes.Resource {
     addClients(routes);
     String superStream = "/stream/super-streams/:vhost/:name";
     routes
-        .put(superStream, MANAGEMENT, "declares a super stream")
+        .put(superStream, Operation.DECLARE_QUEUE, "declares a super stream")
         .body("partitions integer?", "binding-keys string?", "arguments object?")
         .done(this::declare);
     routes
-        .delete(superStream, MANAGEMENT, "deletes a super stream with its partitions")
+        .delete(superStream, Operation.DELETE_QUEUE, "deletes a super stream with its partitions")
         .done(call -> superStream(call).delete());
     routes
-        .get("/stream/:vhost/:queue/tracking", MANAGEMENT, "stored offsets and ids of publishers")
+        .get(
+            "/stream/:vhost/:queue/tracking",
+            Operation.LIST_OFFSETS,
+            "stored offsets and ids of publishers")
         .query("type string")
         .oneLater(TrackingView.class, call -> tracking(call).thenApply(one -> describe(call, one)));
     routes
         .get(
             "/quorate/v1/streams/:vhost/:queue/consumers",
-            MANAGEMENT,
+            Operation.LIST_OFFSETS,
             "the named consumers of a stream, with their lag")
         .listLater(
             NamedConsumer.class,
@@ -60,17 +62,17 @@ record StreamResource(Services services) implements Routes.Resource {
     String connection = "/stream/connections/:vhost/:connection";
     for (String path : List.of("/stream/connections", "/stream/connections/:vhost")) {
       routes
-          .get(path, MANAGEMENT, "connections of the stream protocol")
+          .get(path, Operation.LIST_CONNECTIONS, "connections of the stream protocol")
           .listLater(ConnectionView.class, this::connections);
     }
     routes
-        .get(connection, MANAGEMENT, "a connection of the stream protocol")
+        .get(connection, Operation.LIST_CONNECTIONS, "a connection of the stream protocol")
         .oneLater(ConnectionView.class, call -> connections(call).thenApply(StreamResource::first));
-    routes.delete(connection, MANAGEMENT, "closes it").done(this::close);
+    routes.delete(connection, Operation.CLOSE_CONNECTIONS, "closes it").done(this::close);
     for (String path :
         List.of("/stream/consumers", "/stream/consumers/:vhost", connection + "/consumers")) {
       routes
-          .get(path, MANAGEMENT, "consumers of the stream protocol")
+          .get(path, Operation.LIST_CONSUMERS, "consumers of the stream protocol")
           .listLater(StreamConsumerView.class, this::consumers);
     }
     for (String path :
@@ -80,7 +82,7 @@ record StreamResource(Services services) implements Routes.Resource {
             "/stream/publishers/:vhost/:queue",
             connection + "/publishers")) {
       routes
-          .get(path, MANAGEMENT, "publishers of the stream protocol")
+          .get(path, Operation.LIST_PUBLISHERS, "publishers of the stream protocol")
           .listLater(StreamPublisherView.class, this::publishers);
     }
   }

@@ -1,12 +1,10 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.ADMINISTRATOR;
-import static io.quorate.admin.service.Right.MANAGEMENT;
-
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.definitions.UserItem;
 import io.quorate.admin.http.VhostResource.LimitsView;
 import io.quorate.admin.service.Accounts;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.PasswordHash;
 import io.quorate.raftqueue.api.UserDefinition;
@@ -44,7 +42,7 @@ record UserResource(Services services) implements Routes.Resource {
   @Override
   public void addTo(Routes routes) {
     routes
-        .get("/whoami", MANAGEMENT, "the user who asks")
+        .get("/whoami", Operation.GET_CURRENT_USER, "the user who asks")
         .one(
             CurrentUserView.class,
             call ->
@@ -53,16 +51,21 @@ record UserResource(Services services) implements Routes.Resource {
                     new TreeSet<>(call.user().tags()),
                     call.catalog().user(call.user().name()) != null));
     routes
-        .get("/auth/hash_password/:password", ADMINISTRATOR, "a hash for a file of definitions")
+        .get(
+            "/auth/hash_password/:password",
+            Operation.HASH_PASSWORD,
+            "a hash for a file of definitions")
         .one(
             PasswordHashView.class,
             call -> new PasswordHashView(base64(PasswordHash.ofRandom(call.path("password")))));
-    routes.get("/users", ADMINISTRATOR, "users").list(UserView.class, call -> list(user -> true));
     routes
-        .get("/users/without-permissions", ADMINISTRATOR, "users without a virtual host")
+        .get("/users", Operation.LIST_USERS, "users")
+        .list(UserView.class, call -> list(user -> true));
+    routes
+        .get("/users/without-permissions", Operation.LIST_USERS, "users without a virtual host")
         .list(UserView.class, call -> list(user -> user.permissions().isEmpty()));
     routes
-        .post("/users/bulk-delete", ADMINISTRATOR, "deletes users")
+        .post("/users/bulk-delete", Operation.DELETE_USER, "deletes users")
         .body("users array")
         .done(this::deleteAll);
     String one = "/users/:user";
@@ -70,28 +73,36 @@ record UserResource(Services services) implements Routes.Resource {
       "password string?", "password_hash string?", "hashing_algorithm string?", "tags string?"
     };
     routes
-        .get(one, ADMINISTRATOR, "a user")
+        .get(one, Operation.LIST_USERS, "a user")
         .oneLater(UserView.class, call -> find(call).thenApply(UserResource::describe));
-    routes.put(one, ADMINISTRATOR, "creates or changes a user").body(fields).created(this::put);
-    routes.delete(one, ADMINISTRATOR, "deletes a user").done(this::delete);
     routes
-        .post("/quorate/v1" + one, ADMINISTRATOR, "creates a user, and fails if it exists")
+        .put(one, Operation.PUT_USER, "creates or changes a user")
+        .body(fields)
+        .created(this::put);
+    routes.delete(one, Operation.DELETE_USER, "deletes a user").done(this::delete);
+    routes
+        .post("/quorate/v1" + one, Operation.PUT_USER, "creates a user, and fails if it exists")
         .body(fields)
         .done(this::create);
     routes
         .put(
-            "/quorate/v1" + one, ADMINISTRATOR, "changes only the given fields of an existing user")
+            "/quorate/v1" + one,
+            Operation.PUT_USER,
+            "changes only the given fields of an existing user")
         .body(fields)
         .done(this::change);
     routes
-        .get("/user-limits", ADMINISTRATOR, "limits of users")
+        .get("/user-limits", Operation.LIST_USERS, "limits of users")
         .list(LimitsView.class, this::limits);
     routes
-        .get("/user-limits/:user", ADMINISTRATOR, "limits of a user")
+        .get("/user-limits/:user", Operation.LIST_USERS, "limits of a user")
         .listLater(LimitsView.class, call -> find(call).thenApply(user -> limits(call)));
     String limit = "/user-limits/:user/:limit";
-    routes.put(limit, ADMINISTRATOR, "sets a limit").body("value integer").done(this::putLimit);
-    routes.delete(limit, ADMINISTRATOR, "removes a limit").done(call -> setLimit(call, -1));
+    routes
+        .put(limit, Operation.PUT_USER, "sets a limit")
+        .body("value integer")
+        .done(this::putLimit);
+    routes.delete(limit, Operation.PUT_USER, "removes a limit").done(call -> setLimit(call, -1));
   }
 
   private List<UserView> list(Predicate<UserDefinition> isChosen) {

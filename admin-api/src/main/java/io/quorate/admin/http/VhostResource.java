@@ -1,11 +1,9 @@
 package io.quorate.admin.http;
 
-import static io.quorate.admin.service.Right.ADMINISTRATOR;
-import static io.quorate.admin.service.Right.MANAGEMENT;
-
 import io.quorate.admin.definitions.VhostItem;
 import io.quorate.admin.service.Accounts;
 import io.quorate.admin.service.Json;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
@@ -45,11 +43,11 @@ record VhostResource(Services services) implements Routes.Resource {
   @Override
   public void addTo(Routes routes) {
     routes
-        .get("/vhosts", MANAGEMENT, "virtual hosts")
+        .get("/vhosts", Operation.LIST_VHOSTS, "virtual hosts")
         .query(Call.DISABLE_STATS)
         .listLater(VhostView.class, call -> describe(call, call.vhosts().toList()));
     routes
-        .get("/vhosts/:vhost", MANAGEMENT, "a virtual host")
+        .get("/vhosts/:vhost", Operation.LIST_VHOSTS, "a virtual host")
         .query(Call.DISABLE_STATS)
         .oneLater(
             VhostView.class,
@@ -58,34 +56,40 @@ record VhostResource(Services services) implements Routes.Resource {
                     .thenCompose(vhost -> describe(call, List.of(vhost)))
                     .thenApply(one -> one.get(0)));
     routes
-        .put("/vhosts/:name", ADMINISTRATOR, "creates or changes a virtual host")
+        .put("/vhosts/:name", Operation.PUT_VHOST, "creates or changes a virtual host")
         .body("description string?", "tags array?", "default_queue_type string?")
         .created(this::put);
     routes
-        .delete("/vhosts/:name", ADMINISTRATOR, "deletes a virtual host with all that is in it")
+        .delete(
+            "/vhosts/:name",
+            Operation.DELETE_VHOST,
+            "deletes a virtual host with all that is in it")
         .done(this::delete);
     String protection = "/vhosts/:vhost/deletion/protection";
     routes
-        .post(protection, ADMINISTRATOR, "protects a virtual host from deletion")
+        .post(protection, Operation.PUT_VHOST, "protects a virtual host from deletion")
         .done(call -> protect(call, true));
     routes
-        .delete(protection, ADMINISTRATOR, "allows the deletion of a virtual host")
+        .delete(protection, Operation.PUT_VHOST, "allows the deletion of a virtual host")
         .done(call -> protect(call, false));
     routes
-        .post("/vhosts/:vhost/start/:node", ADMINISTRATOR, "does nothing: virtual hosts never stop")
+        .post(
+            "/vhosts/:vhost/start/:node",
+            Operation.PUT_VHOST,
+            "does nothing: virtual hosts never stop")
         .done(call -> CompletableFuture.completedFuture(true));
     routes
-        .get("/vhost-limits", MANAGEMENT, "limits of virtual hosts")
+        .get("/vhost-limits", Operation.LIST_VHOSTS, "limits of virtual hosts")
         .list(LimitsView.class, this::limits);
     routes
-        .get("/vhost-limits/:vhost", MANAGEMENT, "limits of a virtual host")
+        .get("/vhost-limits/:vhost", Operation.LIST_VHOSTS, "limits of a virtual host")
         .list(LimitsView.class, this::limits);
     String limit = "/vhost-limits/:vhost/:limit";
     routes
-        .put(limit, ADMINISTRATOR, "sets a limit")
+        .put(limit, Operation.PUT_VHOST, "sets a limit")
         .body("value integer")
         .done(call -> setLimit(call, call.body().require("value").longInteger("value", -1)));
-    routes.delete(limit, ADMINISTRATOR, "removes a limit").done(call -> setLimit(call, -1));
+    routes.delete(limit, Operation.PUT_VHOST, "removes a limit").done(call -> setLimit(call, -1));
   }
 
   private static CompletableFuture<VhostDefinition> find(Call call, String name) {

@@ -116,15 +116,15 @@ public final class AdminLogin {
    * The user of a client; the operator has no name. Fails with {@link LoginRefusedException}
    * without valid credentials, and with ACCESS_REFUSED without a tag for the right.
    *
+   * <p>A user's call waits for the catalog as far as its operation needs that. The operator never
+   * waits.
+   *
    * @param call for the audit log
-   * @param isStrict whether the call changes something or shows messages or secrets. It then waits
-   *     for a leader of the catalog, so that a user that was just deleted is refused. So do all
-   *     calls for administrators. The other calls must work without a majority, so they wait only
-   *     briefly. The operator never waits
    */
   public CompletableFuture<UserDefinition> authorize(
-      Client client, String call, Right right, boolean isStrict) {
-    return authenticate(client, call, isStrict || right == Right.ADMINISTRATOR)
+      Client client, String call, Operation operation) {
+    Right right = operation.right();
+    return authenticate(client, call, operation)
         .thenApply(
             user -> {
               if (right.isOf(user)) {
@@ -139,7 +139,7 @@ public final class AdminLogin {
   }
 
   private CompletableFuture<UserDefinition> authenticate(
-      Client client, String call, boolean isStrict) {
+      Client client, String call, Operation operation) {
     String header = client.header();
     if (header != null && header.startsWith(Credentials.OPERATOR)) {
       // the token would work for everyone who reads it on its way
@@ -160,21 +160,19 @@ public final class AdminLogin {
     long version = broker.catalog().accessVersion(); // first: the user is as new, or newer
     CompletableFuture<UserDefinition> known = lookUp.get();
     return known
-        .thenCompose(user -> isStrict ? broker.refreshCatalog() : tryToCatchUp(call))
+        .thenCompose(user -> catchUp(operation))
         .thenCompose(latest -> broker.catalog().accessVersion() == version ? known : lookUp.get());
   }
 
-  /**
-   * A node that was frozen may have missed the deletion of a user. A probe does not wait, because
-   * its timeout would have the last running node restarted.
-   */
-  private CompletableFuture<Void> tryToCatchUp(String call) {
-    if (call.startsWith("GET /health/checks/")) {
-      return CompletableFuture.completedFuture(null);
-    }
-    return CurrentCatalog.await(broker)
-        .orTimeout(CATCH_UP_MS, TimeUnit.MILLISECONDS)
-        .handle((current, error) -> null);
+  private CompletableFuture<Void> catchUp(Operation operation) {
+    return switch (operation.catalogNeed()) {
+      case CURRENT -> broker.refreshCatalog();
+      case RECENT ->
+          CurrentCatalog.await(broker)
+              .orTimeout(CATCH_UP_MS, TimeUnit.MILLISECONDS)
+              .handle((current, error) -> null);
+      case NONE -> CompletableFuture.completedFuture(null);
+    };
   }
 
   private CompletableFuture<UserDefinition> findAnonymous(Client client, String call) {

@@ -288,11 +288,9 @@ class DefinitionsTest {
                 + " empty");
     assertThat(cluster.catalog.user("chosen").password().matches("very-secret")).isTrue();
 
-    JsonObject put = new JsonObject();
-    put.addProperty("name", "chosen");
-    put.addProperty("password_hash", "");
-    put.addProperty("tags", "management");
-    definitions.put("users", put).join();
+    read(
+        user.formatted("chosen", empty).replace("\"tags\": \"\"", "\"tags\": \"management\""),
+        APPLY);
     assertThat(cluster.catalog.user("chosen").password().matches("very-secret")).isTrue();
     assertThat(cluster.catalog.user("chosen").tags()).containsExactly("management");
 

@@ -6,7 +6,9 @@ import com.google.gson.GsonBuilder;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.quorate.admin.service.Json;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Right;
+import io.vertx.core.http.HttpMethod;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -118,7 +121,7 @@ class OpenApiTest {
   }
 
   private static JsonObject operation(Endpoint endpoint) {
-    boolean isOpen = endpoint.right() == Right.OPEN;
+    boolean isOpen = endpoint.operation().right() == Right.OPEN;
     List<JsonObject> parameters = new ArrayList<>();
     Matcher matcher = PARAMETER.matcher(endpoint.path());
     while (matcher.find()) {
@@ -135,7 +138,7 @@ class OpenApiTest {
             "summary",
             endpoint.summary(),
             "x-tag",
-            endpoint.right().tag(),
+            endpoint.operation().right().tag(),
             "security",
             isOpen ? List.of() : null,
             "parameters",
@@ -253,5 +256,38 @@ class OpenApiTest {
       }
     }
     return Json.object("type", "object", "properties", properties, "required", required);
+  }
+
+  @Test
+  void aRouteChangesSomethingOnlyIfItsOperationSaysSo() {
+    for (Endpoint endpoint : endpoints()) {
+      Operation operation = endpoint.operation();
+      boolean isRead =
+          endpoint.method().equals(HttpMethod.GET)
+              || operation == Operation.GET_TRANSFORMED_MESSAGE;
+      assertThat(
+              Set.of(Operation.Kind.CHANGE, Operation.Kind.SESSION, Operation.Kind.SIGN_ON)
+                  .contains(operation.kind()))
+          .as(endpoint.name())
+          .isNotEqualTo(isRead);
+    }
+  }
+
+  @Test
+  void fieldsThatLookSecretStayOutOfTheAuditLog() {
+    int secrets = 0;
+    for (Endpoint endpoint : endpoints()) {
+      for (String field : endpoint.body()) {
+        String name = field.split(" ")[0];
+        if (endpoint.operation().kind() == Operation.Kind.CHANGE
+            && name.matches(".*(password|secret|ur[il]).*|payload")) {
+          assertThat(endpoint.operation().isSecret(name))
+              .as("%s: %s", endpoint.name(), name)
+              .isTrue();
+          secrets++;
+        }
+      }
+    }
+    assertThat(secrets).isPositive();
   }
 }
