@@ -15,6 +15,7 @@ import io.quorate.mqtt.protocol.Properties;
 import io.quorate.mqtt.protocol.Property;
 import io.quorate.mqtt.protocol.Publish;
 import io.quorate.mqtt.protocol.ReasonCode;
+import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.AnswerPendingException;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
@@ -284,22 +285,19 @@ final class Deliveries {
   }
 
   /**
-   * What is in the queue is for the client, unless something speaks against it. Filters cannot tell
-   * that alone: messages also come by CC, by other exchanges, and by the bindings of operators.
+   * The bindings have matched the message when it was routed, so the filters only supply options.
+   * Null if the client must not get the message.
    */
   private @Nullable Match match(SessionConsumer consumer, Publish message, Delivery delivery) {
     Message stored = delivery.getMessage();
     String topic = message.topic();
     Subscription shared = consumer.shared();
     if (shared != null) {
-      return SharedSubscriptions.isSurplus(shared.filter(), topic)
-              && stored.getExchange().equals(Addresses.TOPIC_EXCHANGE)
-              && !consumer.hasOtherRoute(stored, message.isRetained())
-          ? null
-          : new Match(
-              Math.min(SharedSubscriptions.MAX_QOS, shared.qos()),
-              shared.keepsRetain(),
-              shared.identifiers());
+      String topics = String.valueOf(SharedSubscriptions.topics(shared.filter()));
+      int qos = Math.min(SharedSubscriptions.MAX_QOS, shared.qos());
+      return Topics.matches(topics, topic) || mayRead(stored)
+          ? new Match(qos, shared.keepsRetain(), shared.identifiers())
+          : null;
     }
     boolean isOwn =
         subscriptions.anyNoLocal() && MqttFormat.isFrom(stored, connection.publisherHash());
@@ -310,37 +308,26 @@ final class Deliveries {
     if (!stored.getExchange().equals(Addresses.TOPIC_EXCHANGE)) {
       return WITHOUT_FILTER;
     }
-    String key = MqttFormat.routingKey(stored);
-    if (isOwn && subscriptions.match(topic, false) != null) {
+    if ((isOwn && subscriptions.match(topic, false) != null) || !mayRead(stored)) {
       return null;
     }
-    match =
-        isBegunWithQos2(message, delivery)
-            ? WITHOUT_FILTER
-            : withoutFilter(consumer, message, delivery, key);
-    return match != null && mayRead(key) ? match : null;
-  }
-
-  private @Nullable Match withoutFilter(
-      SessionConsumer consumer, Publish message, Delivery delivery, String key) {
-    String topic = message.topic();
-    Message stored = delivery.getMessage();
-    if (subscriptions.isBoundTo(topic) && !consumer.hasOtherRoute(stored, message.isRetained())) {
-      return null;
-    }
-    if (message.qos() > 0 && delivery.getRedelivered() && !isRouted(consumer.queue(), key)) {
+    if (message.qos() > 0 && delivery.getRedelivered() && !isRouted(consumer.queue(), stored)) {
       return new Match(message.qos(), false, List.of()); // it has begun (specification 3.10.4)
     }
-    return MqttFormat.isForNewSubscription(stored)
-            || (subscriptions.isUnsubscribed(topic, delivery.getPosition())
-                && !consumer.hasOtherRoute(stored, message.isRetained()))
+    return MqttFormat.isForNewSubscription(stored) && !isBegunWithQos2(message, delivery)
         ? null
         : WITHOUT_FILTER;
   }
 
-  private boolean mayRead(String key) {
+  /** For a topic that no filter matches, so that no subscription has had its right checked. */
+  private boolean mayRead(Message stored) {
     try {
-      connection.owner().access().subscribe(Addresses.TOPIC_EXCHANGE, key);
+      if (stored.getExchange().equals(Addresses.TOPIC_EXCHANGE)) {
+        connection
+            .owner()
+            .access()
+            .subscribe(Addresses.TOPIC_EXCHANGE, MqttFormat.routingKey(stored));
+      }
       return true;
     } catch (RefusedException e) {
       if (e.reason() != RefusedException.Reason.ACCESS_REFUSED) {
@@ -350,13 +337,13 @@ final class Deliveries {
     }
   }
 
-  private boolean isRouted(QueueDefinition queue, String key) {
+  private boolean isRouted(QueueDefinition queue, Message stored) {
     List<QueueRef> routed =
         connection
             .context()
             .broker()
             .catalog()
-            .route(queue.vhost(), Addresses.TOPIC_EXCHANGE, key, Map::of);
+            .route(queue.vhost(), Addresses.TOPIC_EXCHANGE, MqttFormat.routingKey(stored), Map::of);
     return routed != null && queue.ref().isAmong(routed);
   }
 

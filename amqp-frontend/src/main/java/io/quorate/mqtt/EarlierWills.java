@@ -8,18 +8,16 @@ import io.quorate.message.v1.Message;
 import io.quorate.message.v1.PeekedMessage;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Completion;
-import io.quorate.raftqueue.api.ConsumerOptions;
-import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Settles the {@link Will} of a client's earlier connection before the next one is answered, so
@@ -37,8 +35,10 @@ final class EarlierWills {
   private final MqttConnection connection;
   private final Broker broker;
   private final ProtocolQueues queues;
+  private final SessionStore store;
 
-  EarlierWills(MqttConnection connection) {
+  EarlierWills(MqttConnection connection, SessionStore store) {
+    this.store = store;
     this.connection = connection;
     this.broker = connection.context().broker();
     this.queues = connection.context().protocolQueues();
@@ -49,21 +49,18 @@ final class EarlierWills {
    *
    * @param isResumed whether the session goes on: then a will with a delay is not published
    */
-  CompletableFuture<Boolean> settle(String clientId, boolean isResumed) {
-    return settleQueue(Will.queueName(clientId, false), true)
-        .thenCombine(settleQueue(Will.queueName(clientId, true), !isResumed), (one, other) -> true);
+  CompletableFuture<Boolean> settle(boolean isResumed) {
+    return settle(store.findWill(false), true)
+        .thenCombine(settle(store.findWill(true), !isResumed), (one, other) -> true);
   }
 
-  private CompletableFuture<Boolean> settleQueue(String name, boolean isDue) {
-    QueueDefinition queue = broker.catalog().queue(connection.owner().vhost(), name);
-    connection.requireClaim();
-    if (queue == null || queue.role() != QueueRole.WILL) {
+  private CompletableFuture<Boolean> settle(@Nullable QueueDefinition queue, boolean isDue) {
+    if (queue == null) {
       return CompletableFuture.completedFuture(true);
     }
     // From now on the earlier connection cannot publish the will: it is requeued with a delay.
-    ConsumerOptions takingOver = new ConsumerOptions(false, true, 0, 0, Long.MAX_VALUE, true);
-    return queues
-        .read(queue, takingOver, connection.events().listener(none -> {}, () -> {}))
+    return store
+        .takeOver(queue, connection.events().listener(none -> {}, () -> {}))
         .thenCompose(
             consumer ->
                 publishOnce(queue, isDue, MAX_POLLS)
@@ -73,8 +70,7 @@ final class EarlierWills {
                 RefusedException.is(error, Reason.NOT_FOUND) // the client had disconnected
                     ? CompletableFuture.completedFuture(true)
                     : CompletableFuture.failedFuture(error))
-        .thenCompose(done -> queues.delete(queue, DeleteCondition.NONE))
-        .thenApply(ready -> true);
+        .thenCompose(done -> store.deleteWill(queue));
   }
 
   /** A will that is not delayed is on its way as a dead letter already. */

@@ -120,11 +120,6 @@ public final class MqttConnection implements ClientEndpoint.Protocol, PacketRead
     return Objects.requireNonNull(session, "not open yet");
   }
 
-  /** See {@link ClientClaim#require}. */
-  void requireClaim() {
-    session().claim().require();
-  }
-
   /** See {@link ClientEndpoint#await}. */
   <T> void await(CompletableFuture<T> answer, Consumer<T> then) {
     endpoint.await(answer, then);
@@ -347,7 +342,7 @@ public final class MqttConnection implements ClientEndpoint.Protocol, PacketRead
     publisher = new Publisher(this, opened.handshakes());
     subscribePackets = new SubscribePackets(this, opened.subscriber());
     Publish message = connect.will();
-    Will own = message == null ? null : new Will(this, message, expiry);
+    Will own = message == null ? null : new Will(this, opened.store(), message, expiry);
     will = own;
     endpoint.runChecked(() -> openSession(connect, opened, own));
   }
@@ -389,7 +384,7 @@ public final class MqttConnection implements ClientEndpoint.Protocol, PacketRead
   }
 
   private void onOpened(Connect connect, boolean isResumed) {
-    requireClaim();
+    session().store().requireClaim();
     PacketWriter.connack(
         socket.writer(PacketWriter.OVERHEAD), isVersion5, isResumed, properties(connect));
     // a silent client is disconnected after one and a half times its keep-alive: twice this time

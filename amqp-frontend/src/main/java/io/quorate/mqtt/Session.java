@@ -1,23 +1,21 @@
 package io.quorate.mqtt;
 
 import io.quorate.frontend.core.AmqpSettings;
-import io.quorate.frontend.core.ProtocolQueues;
 import io.quorate.frontend.wire.OctetText;
 import io.quorate.mqtt.protocol.Properties;
 import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.PeekOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.access.QueueDeclarations.Declared;
-import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,14 +29,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class Session {
 
-  /** As RabbitMQ names the queues of its sessions. */
-  private static final String PREFIX = InternalQueues.MQTT_SESSION;
-
-  private static final String SUFFIX = "qos1";
-
-  /** Octets of a client id that fit into the names of queues. */
-  private static final int MAX_CLIENT_ID = 255 - PREFIX.length() - SUFFIX.length();
-
   /** An argument of the queue: the user that needs no right for it. */
   private static final String USER = "x-mqtt-user";
 
@@ -48,17 +38,13 @@ final class Session {
   /** An argument of the queue: see {@link Deliveries#keepQos2}. */
   private static final String QOS_2_UP_TO = "x-mqtt-qos2-up-to";
 
-  private static final String EXPIRES = "x-expires";
-
   /** Well below the shortest expiry interval, which is a second. */
   private static final int RENEW_MS = 400;
 
   private final MqttConnection connection;
   private final Broker broker;
-  private final ProtocolQueues queues;
-  private final String clientId;
   private final Subscriptions subscriptions = new Subscriptions();
-  private final ClientClaim claim;
+  private final SessionStore store;
   private final SharedSubscriptions shared;
   private final Subscriber subscriber;
   private final Handshakes handshakes;
@@ -79,9 +65,7 @@ final class Session {
   Session(MqttConnection connection, String clientId, long expirySeconds, Properties connect) {
     this.connection = connection;
     this.broker = connection.context().broker();
-    this.queues = connection.context().protocolQueues();
-    this.clientId = clientId;
-    this.claim = new ClientClaim(connection, clientId);
+    this.store = new SessionStore(connection, clientId);
     this.expirySeconds = expirySeconds;
     this.handshakes = new Handshakes(broker);
     this.deliveries = new Deliveries(connection, subscriptions, handshakes, connect);
@@ -91,20 +75,22 @@ final class Session {
 
   /** A client id as the names of its queues have it. */
   static String inNames(String clientId) {
-    return OctetText.encode(clientId).length <= MAX_CLIENT_ID ? clientId : Topics.hash(clientId);
+    return OctetText.encode(clientId).length <= SessionStore.MAX_CLIENT_ID
+        ? clientId
+        : Topics.hash(clientId);
   }
 
   /** The shared subscriptions that a queue lists, if it is that of a persistent session. */
   static List<String> sharedFilters(@Nullable QueueDefinition queue) {
-    return queue == null || !queue.name().startsWith(PREFIX)
+    return queue == null || queue.role() != QueueRole.MQTT_SESSION
         ? List.of()
         : SharedSubscriptions.ofText(queue.arguments().get(SHARED)).stream()
             .map(Subscription::filter)
             .toList();
   }
 
-  ClientClaim claim() {
-    return claim;
+  SessionStore store() {
+    return store;
   }
 
   Subscriptions subscriptions() {
@@ -131,23 +117,6 @@ final class Session {
     return expirySeconds;
   }
 
-  private String vhost() {
-    return connection.owner().vhost();
-  }
-
-  /** RabbitMQ has a second queue for QoS 0, and backends give rights by its names. */
-  String queueNameInRabbitMq(int qos) {
-    return qos == 0 ? PREFIX + clientId + "qos0" : queueName();
-  }
-
-  private String queueName() {
-    return PREFIX + clientId + SUFFIX;
-  }
-
-  private @Nullable QueueDefinition find() {
-    return broker.catalog().queue(vhost(), queueName());
-  }
-
   // ---- begin
 
   /**
@@ -166,9 +135,9 @@ final class Session {
     Consumer<Boolean> opened =
         isResumed ->
             connection.await(
-                new EarlierWills(connection).settle(clientId, isResumed),
+                new EarlierWills(connection, store).settle(isResumed),
                 settled -> then.accept(isResumed));
-    claim.take(() -> connection.endpoint().runChecked(() -> openClaimed(isClean, opened)));
+    store.claim(() -> connection.endpoint().runChecked(() -> openClaimed(isClean, opened)));
   }
 
   private boolean canExpireDuringConnect(QueueDefinition earlier) {
@@ -193,7 +162,6 @@ final class Session {
 
   private void openClaimed(boolean isClean, Consumer<Boolean> then) {
     QueueDefinition earlier = findPermitted();
-    claim.require();
     if (earlier == null || !earlier.durable() || isClean) {
       replace(earlier, then);
       return;
@@ -219,12 +187,8 @@ final class Session {
   }
 
   private void replace(@Nullable QueueDefinition earlier, Consumer<Boolean> then) {
-    QueueDefinition packetIds = StoredHandshakes.queueOf(connection, clientId);
-    claim.require(); // after the lookup, or that could find the queue of the next connection
     connection.await(
-        delete(earlier)
-            .thenCombine(delete(packetIds), (one, other) -> true)
-            .thenCompose(done -> shared.onLeft(sharedFilters(earlier))),
+        store.deleteSession(earlier).thenCompose(done -> shared.onLeft(sharedFilters(earlier))),
         deleted -> begin(then));
   }
 
@@ -240,9 +204,9 @@ final class Session {
   }
 
   private @Nullable QueueDefinition findPermitted() {
-    QueueDefinition earlier = find();
+    QueueDefinition earlier = store.findSession();
     if (earlier != null) {
-      requireRight(ProtocolQueues.requireNoTransit(earlier));
+      requireRight(earlier);
     }
     return earlier;
   }
@@ -263,23 +227,16 @@ final class Session {
     }
   }
 
-  private CompletableFuture<Boolean> delete(@Nullable QueueDefinition deleted) {
-    return deleted == null
-        ? CompletableFuture.completedFuture(true)
-        : queues.delete(deleted, DeleteCondition.NONE).thenApply(ready -> true);
-  }
-
   private void begin(Consumer<Boolean> then) {
     if (expirySeconds == 0) {
       then.accept(false);
       return;
     }
     connection.await(
-        declare(true, arguments()),
+        store.declareSession(true, arguments()),
         declared -> {
-          claim.require();
-          consume(declared.queue());
-          keep(declared.queue());
+          consume(declared);
+          keep(declared);
           then.accept(false);
         });
   }
@@ -290,26 +247,20 @@ final class Session {
         MqttNode.CLASSIC,
         USER,
         connection.owner().name(),
-        EXPIRES,
+        SessionStore.EXPIRES,
         expirySeconds * 1_000);
-  }
-
-  private CompletableFuture<Declared> declare(boolean durable, Map<String, Object> arguments) {
-    NewQueue own = new NewQueue(queueName(), durable, !durable, false, arguments);
-    return connection.queues().declareForProtocol(own);
   }
 
   /** The session outlives its connection. */
   private StoredHandshakes keep(QueueDefinition durable) {
     queue = durable;
-    StoredHandshakes store = new StoredHandshakes(connection, clientId, handshakes);
-    stored = store;
-    handshakes.keepIn(store);
-    return store;
+    StoredHandshakes packetIds = new StoredHandshakes(connection, store, handshakes);
+    stored = packetIds;
+    handshakes.keepIn(packetIds);
+    return packetIds;
   }
 
   private void resume(QueueDefinition earlier, Consumer<Boolean> then) {
-    claim.require();
     if (earlier.arguments().get(QOS_2_UP_TO) instanceof Number position) {
       deliveries.keepQos2(position.longValue());
     }
@@ -325,7 +276,6 @@ final class Session {
   }
 
   private void restore(QueueDefinition earlier, Consumer<Boolean> then) {
-    claim.require();
     CompletableFuture<Boolean> restored = keep(earlier).restore();
     shared.open(
         SharedSubscriptions.ofText(earlier.arguments().get(SHARED)),
@@ -338,6 +288,11 @@ final class Session {
 
   /** The queue expires as the client wants it now, and knows its shared subscriptions. */
   CompletableFuture<Boolean> updateArguments() {
+    return updateArguments(store::setArguments);
+  }
+
+  private CompletableFuture<Boolean> updateArguments(
+      BiFunction<QueueDefinition, Map<String, Object>, CompletableFuture<Boolean>> change) {
     QueueDefinition current = queue;
     if (current == null || !current.durable() || expirySeconds == 0) {
       return CompletableFuture.completedFuture(true);
@@ -347,11 +302,11 @@ final class Session {
     // Another user who resumes the session must go on needing the right for it.
     arguments.put(USER, current.arguments().getOrDefault(USER, connection.owner().name()));
     arguments.put(SHARED, shared.toText());
-    if (isSame(EXPIRES, arguments, current) && isSame(SHARED, arguments, current)) {
-      return CompletableFuture.completedFuture(true);
-    }
-    queue = current.withArguments(arguments);
-    return queues.setArguments(current, arguments);
+    boolean isSame =
+        isSame(SessionStore.EXPIRES, arguments, current) && isSame(SHARED, arguments, current);
+    QueueDefinition next = isSame ? current : current.withArguments(arguments);
+    queue = next;
+    return change.apply(current, next.arguments());
   }
 
   /**
@@ -372,11 +327,10 @@ final class Session {
     if (current == null || !current.durable()) {
       return CompletableFuture.completedFuture(true);
     }
-    claim.require();
     Map<String, Object> arguments = new HashMap<>(current.arguments());
     arguments.compute(name, (key, before) -> value);
     queue = current.withArguments(arguments);
-    return queues.setArguments(current, arguments);
+    return store.setArguments(current, arguments);
   }
 
   private static boolean isSame(
@@ -393,9 +347,7 @@ final class Session {
 
   /** The consumer keeps the queue from expiring, and gets no credit before {@link #start}. */
   private void consume(QueueDefinition own) {
-    SessionConsumer started = new SessionConsumer(connection, deliveries, own, null);
-    consumer = started;
-    started.start();
+    consumer = store.consume(own, deliveries);
   }
 
   /** A session that ends with its connection has a queue when the client has subscribed. */
@@ -406,11 +358,11 @@ final class Session {
       return;
     }
     connection.await(
-        declare(false, Map.of(USER, connection.owner().name())),
+        store.declareSession(false, Map.of(USER, connection.owner().name())),
         declared -> {
-          queue = declared.queue();
-          consume(declared.queue());
-          then.accept(declared.queue());
+          queue = declared;
+          consume(declared);
+          then.accept(declared);
         });
   }
 
@@ -451,12 +403,7 @@ final class Session {
       connection
           .events()
           .post(
-              claim
-                  .confirm()
-                  .thenComposeAsync(
-                      isHeld ->
-                          isHeld ? updateArguments() : CompletableFuture.completedFuture(false),
-                      connection.events()::post),
+              updateArguments(store::setArgumentsAtEnd),
               (done, error) -> connection.logFailure("session expiry not changed", error));
     }
     return isPossible;
@@ -474,9 +421,8 @@ final class Session {
    *     messages
    */
   void close(boolean isExpectedBack) {
-    StoredHandshakes store = stored;
-    if (store != null) {
-      store.close();
+    if (stored != null) {
+      stored.close();
     }
     SessionConsumer running = consumer;
     if (running != null) {
@@ -486,26 +432,14 @@ final class Session {
     QueueDefinition own = queue;
     // A client that has got no CONNACK tries again to resume its session.
     if (expirySeconds == 0 && isStarted && own != null && own.durable() && !isLost) {
-      QueueDefinition packetIds = StoredHandshakes.queueOf(connection, clientId);
       left =
           left.thenCombine(
-              claim.confirm().thenCompose(isHeld -> deleteIf(isHeld, own, packetIds)),
+              store.deleteSessionAtEnd(own),
               (open, deleted) ->
                   Stream.concat(open.stream(), sharedFilters(own).stream()).distinct().toList());
     }
     if (expirySeconds == 0 && !isExpectedBack) {
       left.thenAccept(shared::onLeft);
     }
-  }
-
-  /** Without the claim, the next connection may have resumed the session. Thread-safe. */
-  private CompletableFuture<Boolean> deleteIf(
-      boolean isClaimHeld, QueueDefinition own, @Nullable QueueDefinition packetIds) {
-    if (!isClaimHeld) {
-      return CompletableFuture.completedFuture(false);
-    }
-    CompletableFuture<Boolean> deleted = delete(own);
-    delete(packetIds);
-    return deleted;
   }
 }

@@ -1,10 +1,7 @@
 package io.quorate.mqtt;
 
-import io.quorate.frontend.message.MqttFormat;
-import io.quorate.message.v1.Message;
 import io.quorate.mqtt.protocol.MqttException;
 import io.quorate.mqtt.protocol.ReasonCode;
-import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.ConsumerOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
@@ -24,9 +21,6 @@ final class SessionConsumer extends io.quorate.frontend.core.Subscription {
   private final Backlog backlog;
   private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
   private boolean isClosed;
-
-  /** Null until they are needed for the messages that have arrived last. */
-  private @Nullable OtherRoutes otherRoutes;
 
   /**
    * @param shared null for the queue of the session
@@ -80,10 +74,7 @@ final class SessionConsumer extends io.quorate.frontend.core.Subscription {
         .post(
             start(
                 options,
-                received -> {
-                  otherRoutes = null;
-                  deliveries.add(this, received);
-                },
+                received -> deliveries.add(this, received),
                 () -> connection.endpoint().inTurn(this::onQueueDeleted)),
             (accepted, error) -> {
               if (accepted == null && isOwn) {
@@ -104,22 +95,6 @@ final class SessionConsumer extends io.quorate.frontend.core.Subscription {
               started.complete(true);
             });
     return started;
-  }
-
-  /** See {@link OtherRoutes}. */
-  boolean hasOtherRoute(Message stored, boolean isRetained) {
-    String ofGroup = shared == null ? null : SharedSubscriptions.topics(shared.filter());
-    if (otherRoutes == null) {
-      String groupKey = ofGroup == null ? null : Topics.bindingKey(ofGroup);
-      otherRoutes = new OtherRoutes(connection.context().broker().catalog(), queue(), groupKey);
-    }
-    return otherRoutes.canBring(
-        MqttFormat.routing(stored),
-        isRetained,
-        topic ->
-            ofGroup == null
-                ? connection.subscriptions().match(topic, false) != null
-                : Topics.matches(ofGroup, topic));
   }
 
   /** Asks for what the client has room for, and for the excess of a slow client. */

@@ -1,7 +1,6 @@
 package io.quorate.mqtt;
 
 import io.quorate.frontend.core.ProtocolQueues;
-import io.quorate.frontend.message.Addresses;
 import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.Broker;
@@ -30,7 +29,7 @@ import java.util.stream.Stream;
 final class SharedQueues {
 
   private static final String PREFIX = InternalQueues.MQTT_SHARED;
-  private static final String EXPIRES = "x-expires";
+  private static final String EXPIRES = SessionStore.EXPIRES;
 
   /**
    * An argument that changes after a persistent session has joined. A queue without it, such as one
@@ -66,16 +65,29 @@ final class SharedQueues {
   /** Declares and binds the queue of a group. Fails with NOT_FOUND if it is just being deleted. */
   CompletableFuture<QueueDefinition> declare(String filter, long sessionSeconds) {
     String name = name(filter);
-    QueueDefinition known = broker.catalog().queue(vhost(), name);
+    QueueDefinition known = queues.find(vhost(), name);
     CompletableFuture<QueueDefinition> declared =
         known == null
             ? create(name, sessionSeconds)
-            : keep(
-                    ProtocolQueues.requireNoTransit(ExclusiveAccess.requireShared(known)),
-                    sessionSeconds,
-                    false)
+            : keep(ExclusiveAccess.requireShared(known), sessionSeconds, false)
                 .thenApply(done -> known);
-    return declared.thenCompose(queue -> queues.bind(binding(filter)).thenApply(done -> queue));
+    return declared.thenCompose(queue -> bind(binding(filter)).thenApply(done -> queue));
+  }
+
+  /**
+   * Releases before 0.4.0 bound without options, so that the binding routes more than its filter.
+   */
+  private CompletableFuture<Boolean> bind(BindingDefinition binding) {
+    BindingDefinition former =
+        new BindingDefinition(
+            vhost(), binding.source(), true, binding.destination(), binding.routingKey(), Map.of());
+    return queues
+        .bind(binding)
+        .thenCompose(
+            done ->
+                broker.catalog().isBound(former)
+                    ? queues.unbind(former)
+                    : CompletableFuture.completedFuture(true));
   }
 
   boolean isBound(String filter) {
@@ -83,9 +95,8 @@ final class SharedQueues {
   }
 
   private BindingDefinition binding(String filter) {
-    String key = Topics.bindingKey(String.valueOf(SharedSubscriptions.topics(filter)));
-    return new BindingDefinition(
-        vhost(), Addresses.TOPIC_EXCHANGE, true, name(filter), key, Map.of());
+    String topics = String.valueOf(SharedSubscriptions.topics(filter));
+    return new Subscription(topics, SharedSubscriptions.MAX_QOS, 0).binding(vhost(), name(filter));
   }
 
   /** Restarts the expiry time of a group's queue. */

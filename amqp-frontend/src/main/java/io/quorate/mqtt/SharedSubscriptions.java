@@ -70,12 +70,6 @@ final class SharedSubscriptions {
     return isValid ? topics : null;
   }
 
-  /** The queue gets more: topics with a dollar sign, and those that a long filter's key lets in. */
-  static boolean isSurplus(String filter, String topic) {
-    String topics = filter.substring(filter.indexOf('/', SHARE.length()) + 1);
-    return !Topics.matches(topics, topic) && Topics.routes(topics, topic);
-  }
-
   // ---- the queue of a group
 
   /**

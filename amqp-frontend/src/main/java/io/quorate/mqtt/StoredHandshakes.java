@@ -11,8 +11,6 @@ import io.quorate.mqtt.protocol.ReasonCode;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.ConsumerHandle;
-import io.quorate.raftqueue.api.ConsumerOptions;
-import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.Messages;
 import io.quorate.raftqueue.api.Outcome;
@@ -20,7 +18,6 @@ import io.quorate.raftqueue.api.PublishOptions;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -143,8 +140,6 @@ final class StoredHandshakes {
     }
   }
 
-  private static final String PREFIX = InternalQueues.MQTT_PACKETS;
-
   /** Bytes of published messages in one commit; a larger one goes alone. */
   private static final long MAX_COMMIT_BYTES = 1 << 20;
 
@@ -152,7 +147,7 @@ final class StoredHandshakes {
   private final Broker broker;
   private final ProtocolQueues queues;
   private final EventQueue events;
-  private final String name;
+  private final SessionStore store;
   private final Handshakes handshakes;
   private Ids ids = Ids.NONE;
   private boolean isDeclaring;
@@ -173,12 +168,12 @@ final class StoredHandshakes {
 
   private boolean isClosed;
 
-  StoredHandshakes(MqttConnection connection, String clientId, Handshakes handshakes) {
+  StoredHandshakes(MqttConnection connection, SessionStore store, Handshakes handshakes) {
     this.connection = connection;
     this.broker = connection.context().broker();
     this.queues = connection.context().protocolQueues();
     this.events = connection.events();
-    this.name = PREFIX + clientId;
+    this.store = store;
     this.handshakes = handshakes;
   }
 
@@ -186,7 +181,7 @@ final class StoredHandshakes {
 
   /** Completes when the ids are known that an earlier connection has left. */
   CompletableFuture<Boolean> restore() {
-    QueueDefinition earlier = find(connection, name);
+    QueueDefinition earlier = store.findPacketIds();
     if (earlier == null) {
       return CompletableFuture.completedFuture(true);
     }
@@ -195,26 +190,9 @@ final class StoredHandshakes {
     return restored;
   }
 
-  /** A user's queue can have the same name, and the client has no right for it. */
-  private static @Nullable QueueDefinition find(MqttConnection connection, String name) {
-    QueueDefinition found =
-        connection.context().broker().catalog().queue(connection.owner().vhost(), name);
-    return found != null && found.role() == QueueRole.PACKET_IDS ? found : null;
-  }
-
-  /** The queue of a session that ends; null if it has none. */
-  static @Nullable QueueDefinition queueOf(MqttConnection connection, String clientId) {
-    return find(connection, PREFIX + clientId);
-  }
-
   private void declare() {
     isDeclaring = true;
-    long expires = connection.context().settings().get(MqttSettings.MAX_SESSION_EXPIRY).toMillis();
-    Map<String, Object> arguments =
-        Map.of(MqttNode.QUEUE_TYPE, MqttNode.CLASSIC, "x-expires", expires);
-    events.post(
-        connection.queues().declareForProtocol(new NewQueue(name, true, false, false, arguments)),
-        (declared, error) -> consume(require(declared, error).queue()));
+    events.post(store.declarePacketIds(), (declared, error) -> consume(require(declared, error)));
   }
 
   private static <T> T require(@Nullable T value, @Nullable Throwable error) {
@@ -225,19 +203,16 @@ final class StoredHandshakes {
   }
 
   private void consume(QueueDefinition found) {
-    connection.requireClaim(); // the consumer would take over from the client's next connection
     if (found.role() != QueueRole.PACKET_IDS) {
       throw new MqttException(
           ReasonCode.UNSPECIFIED_ERROR,
           "cannot keep packet ids in '%s': expected an internal queue, got an ordinary one",
-          name);
+          found.name());
     }
     queue = found;
-    ConsumerOptions options = new ConsumerOptions(false, true, 0, 0, Long.MAX_VALUE, true);
     events.post(
-        queues.read(
+        store.takeOver(
             found,
-            options,
             events.listener(
                 deliveries -> deliveries.forEach(this::onDelivery),
                 () -> connection.endpoint().inTurn(this::onQueueDeleted))),
@@ -277,7 +252,7 @@ final class StoredHandshakes {
 
   private Message message(Ids stored) {
     return Message.newBuilder()
-        .setRoutingKey(name)
+        .setRoutingKey(Objects.requireNonNull(queue).name())
         .setProperties(stored.partly().toProperties())
         .setBody(stored.encode())
         .build();

@@ -115,7 +115,6 @@ final class SubscribePackets {
   }
 
   private void change(Row row, int count) {
-    connection.requireClaim(); // bindings name their queue, which may be the next connection's now
     Consumer<List<Integer>> then =
         results -> {
           endTurn();

@@ -1,12 +1,12 @@
 package io.quorate.mqtt;
 
-import io.quorate.frontend.core.ProtocolQueues;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.mqtt.protocol.MqttException;
 import io.quorate.mqtt.protocol.ReasonCode;
 import io.quorate.mqtt.protocol.Subscribe;
 import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.BindingDefinition;
+import io.quorate.raftqueue.api.MqttBinding;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 final class Subscriber {
 
   private final MqttConnection connection;
-  private final ProtocolQueues queues;
+  private final SessionStore store;
   private final Session session;
   private final Subscriptions subscriptions;
   private final SharedSubscriptions shared;
@@ -38,7 +38,7 @@ final class Subscriber {
       Subscriptions subscriptions,
       SharedSubscriptions shared) {
     this.connection = connection;
-    this.queues = connection.context().protocolQueues();
+    this.store = session.store();
     this.session = session;
     this.subscriptions = subscriptions;
     this.shared = shared;
@@ -49,7 +49,7 @@ final class Subscriber {
     for (BindingDefinition binding : bindings(queue)) {
       Subscription found = Subscription.of(binding);
       // An operator's binding does not replace the options that the client has chosen.
-      if (!subscriptions.has(found.filter()) || Subscription.hasOptions(binding)) {
+      if (!subscriptions.has(found.filter()) || MqttBinding.isOne(binding.arguments())) {
         subscriptions.put(found);
       }
     }
@@ -73,7 +73,7 @@ final class Subscriber {
 
   private void requireRight(String topics) {
     connection.owner().access().subscribe(Addresses.TOPIC_EXCHANGE, Topics.swap(topics));
-    if (Topics.isLong(topics)) { // its binding brings more topics into the queue than it names
+    if (Topics.isLong(topics)) { // a node of release 0.3.0 routes all topics that match its key
       connection.owner().access().subscribe(Addresses.TOPIC_EXCHANGE, Topics.bindingKey(topics));
     }
   }
@@ -217,7 +217,6 @@ final class Subscriber {
           if (isStored) {
             goOn.run();
           } else {
-            connection.requireClaim();
             connection.await(refuseRetained(queue, change), refused -> goOn.run());
           }
         });
@@ -247,7 +246,7 @@ final class Subscriber {
       if (change.added().contains(one.filter())
           && change.forRetained().containsValue(one.filter())) {
         subscriptions.remove(one.filter());
-        unbound.add(queues.unbind(binding(queue, one)));
+        unbound.add(store.unbind(binding(queue, one)));
       }
     }
     return all(unbound);
@@ -266,7 +265,7 @@ final class Subscriber {
       connection
           .owner()
           .access()
-          .useSessionQueue(session.queueNameInRabbitMq(Subscription.of(request, 0).qos()));
+          .useSessionQueue(store.sessionName(Subscription.of(request, 0).qos()));
     } catch (RefusedException e) {
       if (e.reason() != RefusedException.Reason.ACCESS_REFUSED) {
         throw e; // the connection ends
@@ -314,12 +313,12 @@ final class Subscriber {
       return CompletableFuture.completedFuture(true);
     }
     return keepQos2If(replaced != null && replaced.qos() == 2 && subscription.qos() < 2)
-        .thenCompose(kept -> queues.bind(binding(queue, subscription)))
+        .thenCompose(kept -> store.bind(binding(queue, subscription)))
         .thenCompose(
             done ->
                 replaced == null || isSame
                     ? CompletableFuture.completedFuture(done)
-                    : queues.unbind(binding(queue, replaced)));
+                    : store.unbind(binding(queue, replaced)));
   }
 
   private CompletableFuture<Boolean> keepQos2If(boolean isEnding) {
@@ -327,13 +326,7 @@ final class Subscriber {
   }
 
   private static BindingDefinition binding(QueueDefinition queue, Subscription subscription) {
-    return new BindingDefinition(
-        queue.vhost(),
-        Addresses.TOPIC_EXCHANGE,
-        true,
-        queue.name(),
-        subscription.bindingKey(),
-        subscription.arguments());
+    return subscription.binding(queue.vhost(), queue.name());
   }
 
   // ---- unsubscribe
@@ -374,25 +367,12 @@ final class Subscriber {
   /** Removes all bindings of these filters, whoever has made them. */
   private CompletableFuture<?> unbind(QueueDefinition queue, Set<String> filters) {
     List<CompletableFuture<?>> changes = new ArrayList<>();
-    List<String> ended = new ArrayList<>();
     for (BindingDefinition binding : bindings(queue)) {
-      String filter = Subscription.of(binding).filter();
-      if (filters.contains(filter)) {
-        ended.add(filter);
-        changes.add(
-            keepQos2If(Subscription.of(binding).qos() == 2)
-                .thenCompose(kept -> queues.unbind(binding)));
+      Subscription ended = Subscription.of(binding);
+      if (filters.contains(ended.filter())) {
+        changes.add(keepQos2If(ended.qos() == 2).thenCompose(kept -> store.unbind(binding)));
       }
     }
-    if (ended.isEmpty()) {
-      return all(changes);
-    }
-    // The last position is known only when the bindings are gone.
-    ended.forEach(filter -> subscriptions.onUnsubscribed(filter, Long.MAX_VALUE));
-    return all(changes)
-        .thenCompose(done -> session.lastPosition(queue))
-        .thenAcceptAsync(
-            last -> ended.forEach(filter -> subscriptions.onUnsubscribed(filter, last)),
-            connection.events()::post);
+    return all(changes);
   }
 }

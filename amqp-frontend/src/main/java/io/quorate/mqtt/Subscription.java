@@ -1,9 +1,11 @@
 package io.quorate.mqtt;
 
+import io.quorate.frontend.message.Addresses;
 import io.quorate.mqtt.protocol.Publish;
 import io.quorate.mqtt.protocol.Subscribe;
 import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.BindingDefinition;
+import io.quorate.raftqueue.api.MqttBinding;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,11 +18,7 @@ import java.util.Map;
  */
 record Subscription(String filter, int options, int identifier) {
 
-  private static final String OPTIONS = "x-mqtt-options";
   private static final String IDENTIFIER = "x-mqtt-identifier";
-
-  /** A filter that does not fit into the binding key. */
-  private static final String FILTER = "x-mqtt-filter";
 
   private static final int QOS_1 = 1;
 
@@ -31,33 +29,31 @@ record Subscription(String filter, int options, int identifier) {
   /** A binding that a client of AMQP has made has QoS 1. */
   static Subscription of(BindingDefinition binding) {
     return new Subscription(
-        binding.arguments().get(FILTER) instanceof String filter
+        binding.arguments().get(MqttBinding.FILTER) instanceof String filter
                 && Topics.bindingKey(filter).equals(binding.routingKey())
             ? filter
             : Topics.swap(binding.routingKey()),
-        number(binding.arguments().getOrDefault(OPTIONS, QOS_1)),
+        number(binding.arguments().getOrDefault(MqttBinding.OPTIONS, QOS_1)),
         number(binding.arguments().getOrDefault(IDENTIFIER, 0)));
-  }
-
-  static boolean hasOptions(BindingDefinition binding) {
-    return binding.arguments().containsKey(OPTIONS);
   }
 
   private static int number(Object value) {
     return value instanceof Number number ? number.intValue() : 0;
   }
 
-  String bindingKey() {
-    return Topics.bindingKey(filter);
+  /** Its binding to a queue. */
+  BindingDefinition binding(String vhost, String queue) {
+    return new BindingDefinition(
+        vhost, Addresses.TOPIC_EXCHANGE, true, queue, Topics.bindingKey(filter), arguments());
   }
 
-  Map<String, Object> arguments() {
-    Map<String, Object> arguments = new HashMap<>(Map.of(OPTIONS, options));
+  private Map<String, Object> arguments() {
+    Map<String, Object> arguments = new HashMap<>(Map.of(MqttBinding.OPTIONS, options));
     if (identifier != 0) {
       arguments.put(IDENTIFIER, identifier);
     }
     if (Topics.isLong(filter)) {
-      arguments.put(FILTER, filter);
+      arguments.put(MqttBinding.FILTER, filter);
     }
     return arguments;
   }

@@ -1,11 +1,9 @@
 package io.quorate.mqtt;
 
-import io.quorate.mqtt.protocol.Topics;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -19,16 +17,7 @@ final class Subscriptions {
    */
   record Match(int qos, boolean keepsRetain, List<Integer> identifiers) {}
 
-  /** The waiting messages of a filter that is forgotten are delivered, which MQTT allows. */
-  private static final int MAX_ENDED = 64;
-
   private final Filters<Subscription> all = new Filters<>();
-
-  /** How many long filters have each {@link Topics#boundFilter}. */
-  private @Nullable Filters<Integer> widened;
-
-  /** By bound filter, the last position in the queue when the client unsubscribed. */
-  private @Nullable Filters<Long> ended;
 
   private int noLocalCount;
 
@@ -39,9 +28,6 @@ final class Subscriptions {
   @Nullable Subscription put(Subscription subscription) {
     Subscription replaced = all.put(subscription.filter(), subscription);
     noLocalCount += noLocal(subscription) - noLocal(replaced);
-    if (replaced == null) {
-      countWidened(subscription.filter(), 1);
-    }
     return replaced;
   }
 
@@ -49,51 +35,7 @@ final class Subscriptions {
     readUpTo.remove(filter);
     Subscription removed = all.remove(filter);
     noLocalCount -= noLocal(removed);
-    if (removed != null) {
-      countWidened(filter, -1);
-    }
     return removed;
-  }
-
-  private void countWidened(String filter, int change) {
-    if (Topics.isLong(filter)) {
-      Filters<Integer> counts = widened == null ? new Filters<>() : widened;
-      widened = counts;
-      String bound = Topics.boundFilter(filter);
-      int count = Objects.requireNonNullElse(counts.remove(bound), 0) + change;
-      if (count > 0) {
-        counts.put(bound, count);
-      }
-    }
-  }
-
-  /** The client does not want the messages of a filter up to a position. */
-  void onUnsubscribed(String filter, long position) {
-    String bound = Topics.boundFilter(filter);
-    if (ended == null || (ended.size() == MAX_ENDED && ended.get(bound) == null)) {
-      ended = new Filters<>();
-    }
-    ended.put(bound, position);
-  }
-
-  boolean isUnsubscribed(String topic, long position) {
-    return routing(ended, topic).stream().anyMatch(last -> position <= last);
-  }
-
-  /** Whether the binding of a subscription routes a topic, which its filter need not match. */
-  boolean isBoundTo(String topic) {
-    return !routing(all, topic).isEmpty() || !routing(widened, topic).isEmpty();
-  }
-
-  private static <V> List<V> routing(@Nullable Filters<V> filters, String topic) {
-    List<V> found = new ArrayList<>(1);
-    if (filters != null) {
-      filters.forEachMatch(topic, found::add);
-      if (topic.startsWith("$")) { // only a wildcard matches this first level
-        filters.forEachMatch('\0' + topic, found::add);
-      }
-    }
-    return found;
   }
 
   private static int noLocal(@Nullable Subscription subscription) {

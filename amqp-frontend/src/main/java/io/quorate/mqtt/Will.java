@@ -13,14 +13,11 @@ import io.quorate.mqtt.protocol.Publish;
 import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.ConsumerHandle;
-import io.quorate.raftqueue.api.ConsumerOptions;
-import io.quorate.raftqueue.api.DeleteCondition;
 import io.quorate.raftqueue.api.InternalQueues;
 import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.access.Access;
-import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -63,6 +60,7 @@ final class Will {
   private final MqttConnection connection;
   private final Broker broker;
   private final ProtocolQueues queues;
+  private final SessionStore store;
   private final EventQueue events;
 
   // The rest of the message stays only in the queue: decoded, it can take a megabyte.
@@ -78,10 +76,11 @@ final class Will {
   /**
    * @param sessionExpirySeconds after which the will is published at the latest
    */
-  Will(MqttConnection connection, Publish message, long sessionExpirySeconds) {
+  Will(MqttConnection connection, SessionStore store, Publish message, long sessionExpirySeconds) {
     this.connection = connection;
     this.broker = connection.context().broker();
     this.queues = connection.context().protocolQueues();
+    this.store = store;
     this.events = connection.events();
     this.topic = message.topic();
     this.delaySeconds =
@@ -110,7 +109,6 @@ final class Will {
   /** Stores the will. Completes when it is going to be published. */
   CompletableFuture<Boolean> open(String clientId, Publish message) {
     Message will = MqttFormat.storeWill(message);
-    String name = queueName(clientId, delaySeconds > 0);
     return connection
         .node()
         .retained()
@@ -120,10 +118,9 @@ final class Will {
               requireOpen();
               Map<String, Object> arguments = arguments(exchange, will.getRoutingKey());
               arguments.putAll(RevokedWills.arguments(connection.owner(), clientId));
-              NewQueue own = new NewQueue(name, true, false, false, arguments);
-              return connection.queues().declareForProtocol(own);
+              return store.declareWill(delaySeconds > 0, arguments);
             })
-        .thenCompose(declared -> consume(declared.queue(), will));
+        .thenCompose(declared -> consume(declared, will));
   }
 
   /** The queue with this name may be that of the client's next connection by now. */
@@ -131,7 +128,6 @@ final class Will {
     if (isClosed) {
       throw new RefusedException(RefusedException.Reason.UNAVAILABLE, "the connection has ended");
     }
-    connection.requireClaim();
   }
 
   private void requireRights(Access access) {
@@ -165,8 +161,7 @@ final class Will {
 
   private void delete(QueueDefinition own) {
     events.post(
-        queues.delete(own, DeleteCondition.NONE),
-        (ready, error) -> connection.logFailure("will not deleted", error));
+        store.deleteWill(own), (done, error) -> connection.logFailure("will not deleted", error));
   }
 
   private long retryMs() {
@@ -190,11 +185,9 @@ final class Will {
   /** The message comes to this connection, since it is the only consumer. */
   private CompletableFuture<Boolean> consume(QueueDefinition declared, Message will) {
     requireOpen();
-    ConsumerOptions options = new ConsumerOptions(false, true, 0, 1);
-    return queues
-        .read(
+    return store
+        .holdWill(
             declared,
-            options,
             // the client's next connection drops the queue
             events.listener(this::onDeliveries, () -> {}))
         .thenCompose(

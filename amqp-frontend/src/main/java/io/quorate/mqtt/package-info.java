@@ -5,10 +5,11 @@
  * <ul>
  *   <li>{@code Session}: a queue for the client's messages, whose bindings are its {@code
  *       Subscriptions}; and its {@code SharedSubscriptions}. {@code Subscriber} changes them
- *   <li>{@code ClientClaim}: ends an earlier connection with the same client id
+ *   <li>{@code SessionStore}: all changes of the client's queues, while it has the {@code
+ *       ClientClaim}
  *   <li>{@code RetainedFeed}, {@code RetainedOrder}: retained messages for new subscriptions
  *   <li>{@code Publisher}: messages of the client
- *   <li>{@code SessionConsumer}, {@code Deliveries}, {@code OtherRoutes}: messages for the client
+ *   <li>{@code SessionConsumer}, {@code Deliveries}: messages for the client
  *   <li>{@code Handshakes}, {@code StoredHandshakes}: the packet ids of QoS 2
  *   <li>{@code Will}, {@code EarlierWills}: what is published when the connection is lost
  * </ul>

@@ -13,6 +13,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.quorate.frontend.core.ProtocolQueues;
 import io.quorate.raftqueue.api.Broker;
 import java.util.Set;
 
@@ -67,6 +68,25 @@ class FrontendArchitectureTest {
                       call.getTargetOwner().isAssignableTo(Broker.class)
                           && CALLS_OF_THE_CORE.contains(call.getName())))
           .because("a protocol that calls the broker itself has its own copy of the rules");
+
+  @ArchTest
+  static final ArchRule ONE_CLASS_CHANGES_THE_QUEUES_OF_AN_MQTT_CLIENT =
+      noClasses()
+          .that()
+          .resideInAPackage("io.quorate.mqtt..")
+          .and()
+          .haveNameNotMatching(".*[.](SessionStore|ClientClaim|SharedQueues|RevokedWills)")
+          .should()
+          .accessTargetWhere(
+              describe(
+                  "declares, binds, changes, takes over or deletes a queue",
+                  (JavaAccess<?> call) ->
+                      call.getTargetOwner().getSimpleName().equals("ClientClaim")
+                          || call.getName().equals("declareForProtocol")
+                          || (call.getTargetOwner().isAssignableTo(ProtocolQueues.class)
+                              && !Set.of("store", "commit").contains(call.getName()))))
+          .because(
+              "SessionStore checks the claim; the queues of groups and revoked wills need none");
 
   @ArchTest
   static final ArchRule PACKAGES_ARE_LAYERED =

@@ -16,6 +16,7 @@ import io.quorate.frontend.server.SharedBroker;
 import io.quorate.frontend.server.TestBroker;
 import io.quorate.raftqueue.api.Authority;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.Catalog;
 import io.quorate.raftqueue.api.CatalogChange;
 import io.quorate.raftqueue.api.Commit;
 import io.quorate.raftqueue.api.Completion;
@@ -247,7 +248,7 @@ class MqttSessionQueuesTest {
   }
 
   @Test
-  void unsubscribing_discards_the_waiting_messages_of_the_filter() throws Exception {
+  void unsubscribing_keeps_the_waiting_messages_and_adds_none() throws Exception {
     leaveSession(id);
     try (RawMqttClient client = new RawMqttClient(broker.port(), true)) {
       client.send(receivingOne());
@@ -259,9 +260,14 @@ class MqttSessionQueuesTest {
 
       client.send("a2 %02x 0002 00 %s".formatted(5 + id.length(), idInHex()));
       assertThat(client.next()).startsWith("UNSUBACK");
+      publish(QOS_1, id, id + "/other");
       client.send("4002 %04x".formatted(first));
 
-      assertThat(client.next()).contains("/other");
+      for (String topic : List.of(id, id + "/other", id + "/other")) {
+        String message = client.next();
+        assertThat(message).contains(" " + topic + " ");
+        client.send("4002 %04x".formatted(packetId(message)));
+      }
     }
   }
 
@@ -275,7 +281,7 @@ class MqttSessionQueuesTest {
       subscribe(client, filter, 0);
       String queue = isShared ? "mqtt-share-a/" + id : session().name();
       Channel channel = other.createChannel();
-      channel.queueUnbind(queue, "amq.topic", id, isShared ? null : Map.of("x-mqtt-options", 0));
+      channel.queueUnbind(queue, "amq.topic", id, Map.of("x-mqtt-options", isShared ? 1 : 0));
       channel.queueBind(queue, "amq.topic", "$" + id);
 
       subscribe(client, filter, 0);
@@ -532,6 +538,66 @@ class MqttSessionQueuesTest {
       assertThat(client.next()).contains("$taken/");
       assertThat(client.next()).contains("last/");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_waiting_message_arrives_although_its_route_is_gone(boolean isShared) throws Exception {
+    leaveSession((isShared ? "$share/a/+/" : "+/") + id);
+    String queue = isShared ? "mqtt-share-a/+/" + id : session().name();
+    try (Connection other = broker.connect();
+        RawMqttClient client = new RawMqttClient(broker.port(), true)) {
+      Channel channel = other.createChannel();
+      channel.queueBind(queue, "amq.topic", "$bound." + id);
+      publish(QOS_1, "$other/" + id, "$bound/" + id, "last/" + id);
+      assertThat(channel.messageCount(queue)).isEqualTo(2);
+      channel.queueUnbind(queue, "amq.topic", "$bound." + id);
+
+      assertThat(client.connect(id, false, 0)).startsWith(RESUMED);
+
+      assertThat(client.next()).contains("$bound/");
+      assertThat(client.next()).contains("last/");
+    }
+  }
+
+  @Test
+  void a_long_filter_brings_only_its_own_topic_into_the_queue() throws Exception {
+    String own = id + "/" + "a".repeat(300);
+    leaveSession(own);
+
+    publish(QOS_1, id + "/short", own + "b", own);
+
+    assertThat(broker.queues().stats(session().ref()).get().messages()).isOne();
+  }
+
+  @Test
+  void a_member_replaces_the_binding_that_an_earlier_release_gave_its_group() throws Exception {
+    String queue = "mqtt-share-a/+/" + id;
+    try (Connection other = broker.connect()) {
+      Channel channel = other.createChannel();
+      channel.queueDeclare(queue, true, false, false, Map.of("x-expires", 60_000));
+      channel.queueBind(queue, "amq.topic", "*." + id);
+
+      leaveSession("$share/a/+/" + id);
+      publish(QOS_1, "$hidden/" + id, "shown/" + id);
+
+      assertThat(channel.messageCount(queue)).isOne();
+    }
+  }
+
+  @Test
+  void packet_ids_from_before_a_higher_limit_outlast_their_session() throws Exception {
+    leaveSession(id);
+    String name = "mqtt-packets-" + id;
+    Map<String, Object> arguments = Map.of("x-queue-type", "classic", "x-expires", 60_000L);
+    broker.changeCatalog(
+        new CatalogChange.DeclareQueue("/", name, true, false, false, null, 0, arguments));
+
+    leaveSession();
+
+    Catalog catalog = broker.queues().catalog();
+    assertThat(catalog.settings(Objects.requireNonNull(catalog.queue("/", name))).expires())
+        .isGreaterThan(catalog.settings(session()).expires());
   }
 
   @Test

@@ -194,7 +194,7 @@ class ModuleDirectionTest {
           .haveNameNotMatching(".*[.](Catalog|CurrentCatalog|DeadLetterForwarder)")
           .and()
           .haveNameNotMatching(
-              ".*[.](PreviewResource|RouteProbe|KeyHeaders|RetainedExchange|SuperStreams|mqtt.Deliveries|OtherRoutes|EarlierWills)")
+              ".*[.](PreviewResource|RouteProbe|KeyHeaders|RetainedExchange|SuperStreams|mqtt.Deliveries|EarlierWills)")
           .should()
           .accessTargetWhere(
               DescribedPredicate.describe(

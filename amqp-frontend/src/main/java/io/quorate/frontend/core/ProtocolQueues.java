@@ -20,6 +20,7 @@ import io.quorate.raftqueue.api.access.VhostOperations;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Uses the queues that a protocol keeps for itself: sessions, subscriptions, wills, packet ids. No
@@ -35,11 +36,12 @@ public final class ProtocolQueues {
   }
 
   /**
-   * Refuses a queue that a client has declared as a transit queue under a name of the protocol. Its
-   * reader would take the messages of another queue, without a right for that one.
+   * The queue of a session or a subscription; null if there is none. Refuses a transit queue that a
+   * client has declared under its name, whose reader would take the messages of another queue.
    */
-  public static QueueDefinition requireNoTransit(QueueDefinition found) {
-    if (found.role() == QueueRole.TRANSIT) {
+  public @Nullable QueueDefinition find(String vhost, String name) {
+    QueueDefinition found = broker.catalog().queue(vhost, name);
+    if (found != null && found.role().rights() == QueueRole.Rights.SOURCE) {
       throw Refusals.refusal(
           RefusedException.Reason.ACCESS_REFUSED,
           "cannot use queue '%s' in vhost '%s': expected an ordinary queue, got a transit queue",

@@ -141,7 +141,8 @@ public final class DeathHeaders implements DeadLetterFormat {
   }
 
   /** The message's own key, then those of CC and BCC. */
-  static List<String> allRoutingKeys(Message message, Map<String, @Nullable Object> headers) {
+  private static List<String> allRoutingKeys(
+      Message message, Map<String, @Nullable Object> headers) {
     Set<String> keys = new LinkedHashSet<>(routingKeys(message, headers));
     keys.addAll(message.getBlindKeysList());
     return List.copyOf(keys);

@@ -110,18 +110,6 @@ public final class MqttFormat {
     return topic == null ? message.getRoutingKey() : Topics.swap(topic);
   }
 
-  /** The keys and the headers by which a stored message of any protocol was routed. */
-  public record Routing(List<String> keys, Map<String, Object> headers) {}
-
-  public static Routing routing(Message message) {
-    if (message.getFormat() == Message.Format.MQTT) {
-      return new Routing(List.of(routingKey(message)), headers(message));
-    }
-    Map<String, @Nullable Object> headers = BasicFormat.properties(message).headers();
-    Map<String, @Nullable Object> all = headers == null ? Map.of() : headers;
-    return new Routing(DeathHeaders.allRoutingKeys(message, all), HeaderValues.present(all));
-  }
-
   /** What a published message demands of the queues, by its expiry and its {@link #headers}. */
   public static PublishOptions options(Publish published, Map<String, Object> headers) {
     long expiry = published.properties().number(Property.MESSAGE_EXPIRY_INTERVAL, -1);

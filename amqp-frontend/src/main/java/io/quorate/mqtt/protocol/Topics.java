@@ -1,6 +1,7 @@
 package io.quorate.mqtt.protocol;
 
 import io.quorate.frontend.wire.OctetText;
+import io.quorate.raftqueue.api.MqttBinding;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
@@ -73,7 +74,7 @@ public final class Topics {
 
   /**
    * The binding key of a filter. That of a long filter matches more topics than the filter: levels
-   * that do not fit are wildcards.
+   * that do not fit are wildcards, and {@link MqttBinding#FILTER} has the whole.
    */
   public static String bindingKey(String filter) {
     if (!isLong(filter)) {
@@ -91,16 +92,6 @@ public final class Topics {
       room -= OctetText.encode(kept).length + 1;
     }
     return swap(String.join("/", levels));
-  }
-
-  /** The filter that the {@link #bindingKey} of a filter stands for. */
-  public static String boundFilter(String filter) {
-    return isLong(filter) ? swap(bindingKey(filter)) : filter;
-  }
-
-  /** Whether the binding of a filter routes a topic. Its wildcards also match a dollar sign. */
-  public static boolean routes(String filter, String name) {
-    return matches("/" + boundFilter(filter), "/" + name);
   }
 
   private static String shortened(String text) {
@@ -156,22 +147,6 @@ public final class Topics {
 
   /** The routing key of a name, the binding key of a filter; and the other way round. */
   public static String swap(String text) {
-    StringBuilder swapped = null;
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
-      char other =
-          switch (c) {
-            case '/' -> '.';
-            case '.' -> '/';
-            case '+' -> '*';
-            case '*' -> '+';
-            default -> c;
-          };
-      if (other != c) {
-        swapped = swapped == null ? new StringBuilder(text) : swapped;
-        swapped.setCharAt(i, other);
-      }
-    }
-    return swapped == null ? text : swapped.toString();
+    return MqttBinding.swap(text);
   }
 }

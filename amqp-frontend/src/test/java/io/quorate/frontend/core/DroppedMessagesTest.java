@@ -25,6 +25,7 @@ import io.quorate.raftqueue.api.Outcome;
 import io.quorate.raftqueue.api.Permissions;
 import io.quorate.raftqueue.api.PolicyDefinition;
 import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.pattern.NamePattern;
 import io.quorate.raftqueue.settings.SettingValues;
 import jakarta.jms.MessageConsumer;
 import jakarta.jms.Session;
@@ -356,12 +357,14 @@ class DroppedMessagesTest {
   }
 
   @Test
-  void messages_that_match_no_mqtt_subscription() throws Exception {
-    try (RawMqttClient client = new RawMqttClient(broker.port(), false)) {
-      client.connect(name, true, 0);
-      client.subscribe("+/" + name, 0); // its binding matches topics that begin with a dollar sign
-      assertThat(client.next()).startsWith("SUBACK");
-      fill("amq.topic", "$SYS." + name, 1);
+  void messages_that_match_no_mqtt_subscription_and_may_not_be_read() throws Exception {
+    NamePattern none = NamePattern.NONE;
+    broker.putUser(name, Set.of(), Map.of("/", new Permissions(none, none, none, Map.of())));
+    try (RawMqttClient client = new RawMqttClient(broker.port(), true)) {
+      client.connect(name, false, 0, name);
+      channel.queueBind("mqtt-subscription-" + name + "qos1", "amq.topic", name);
+      fill("amq.topic", name, 1);
+
       awaitDropped(Map.of(DropReason.NO_SUBSCRIPTION, 1L));
     }
   }

@@ -132,7 +132,7 @@ public enum QueueArgument {
   }
 
   /** Ten years. */
-  static final long MAX_MILLIS = 315_360_000_000L;
+  public static final long MAX_MILLIS = 315_360_000_000L;
 
   private static final Pattern RATE =
       Pattern.compile("([0-9]{1,15}(?:\\.[0-9]{1,15})?)(/s|/m|/h|)");

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.catalog.routing;
 
+import io.quorate.raftqueue.api.MqttBinding;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -13,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Bindings of a topic exchange. Keys are words separated by dots; in a pattern {@code *} matches
  * one word and {@code #} any number of words. The empty key has no words. Other empty words count.
+ *
+ * <p>An {@link MqttBinding} matches as its filter does: a leading wildcard matches no key that
+ * begins with a dollar sign, and all of a long filter counts.
  *
  * <p>Matching follows all reachable nodes in parallel, word by word, and visits each node at most
  * once per word. Backtracking would take exponential time for patterns such as {@code #.a.#.a.#}.
@@ -31,6 +35,7 @@ final class TopicTrie implements BindingIndex {
     @Nullable Node star;
     @Nullable Node hash;
     @Nullable DestinationSet destinations;
+    @Nullable LongFilters longFilters;
 
     Node(@Nullable Node parent, boolean isHash) {
       this.isHash = isHash;
@@ -77,7 +82,39 @@ final class TopicTrie implements BindingIndex {
     }
 
     boolean isEmpty() {
-      return destinations == null && isLeaf();
+      return destinations == null && longFilters == null && isLeaf();
+    }
+
+    void bind(@Nullable String longKey, Destination destination) {
+      if (longKey == null) {
+        destinations = destinations == null ? new DestinationSet() : destinations;
+        destinations.add(destination);
+      } else {
+        longFilters = longFilters == null ? new LongFilters() : longFilters;
+        longFilters.add(longKey, destination);
+      }
+    }
+
+    void unbind(String routingKey, @Nullable String longKey, Destination destination) {
+      if (longKey == null) {
+        DestinationSet left = require(destinations, routingKey);
+        left.remove(destination);
+        destinations = left.isEmpty() ? null : left;
+      } else {
+        LongFilters left = require(longFilters, routingKey);
+        left.remove(longKey, destination);
+        longFilters = left.isEmpty() ? null : left;
+      }
+    }
+
+    /** Adds the destinations of the bindings that end here. */
+    void collect(String[] words, List<Routes> found, IntConsumer onSteps) {
+      if (destinations != null) {
+        found.add(destinations.routes());
+      }
+      if (longFilters != null) {
+        longFilters.match(words, found, onSteps);
+      }
     }
 
     boolean isLeaf() {
@@ -126,10 +163,10 @@ final class TopicTrie implements BindingIndex {
     }
 
     /** A hash that ends its patterns matches whatever follows, so it needs no further visits. */
-    void retireLastHashes(List<Routes> found) {
+    void retireLastHashes(String[] words, List<Routes> found, IntConsumer onSteps) {
       for (Node node : active) {
-        if (node.isHash && node.isLeaf() && node.destinations != null) {
-          found.add(node.destinations.routes());
+        if (node.isHash && node.isLeaf()) {
+          node.collect(words, found, onSteps);
         } else {
           next.add(node);
         }
@@ -152,32 +189,33 @@ final class TopicTrie implements BindingIndex {
 
   private final Node root = new Node(null, false);
 
+  /** The root of the MQTT filters that begin with a wildcard. */
+  private final Node mqttWildcards = new Node(null, false);
+
+  private Node rootOf(String[] words, Arguments arguments) {
+    boolean hasLeadingWildcard = words.length > 0 && (words[0].equals("*") || words[0].equals("#"));
+    return hasLeadingWildcard && MqttBinding.isOne(arguments.table()) ? mqttWildcards : root;
+  }
+
   @Override
   public void add(String routingKey, Arguments arguments, Destination destination) {
-    Node node = root;
-    for (String word : words(routingKey)) {
+    String[] words = words(routingKey);
+    Node node = rootOf(words, arguments);
+    for (String word : words) {
       node = node.childOrNew(word);
     }
-    if (node.destinations == null) {
-      node.destinations = new DestinationSet();
-    }
-    node.destinations.add(destination);
+    node.bind(MqttBinding.longKey(arguments.table()), destination);
   }
 
   @Override
   public void remove(String routingKey, Arguments arguments, Destination destination) {
     String[] words = words(routingKey);
     Node[] path = new Node[words.length + 1];
-    path[0] = root;
+    path[0] = rootOf(words, arguments);
     for (int i = 0; i < words.length; i++) {
       path[i + 1] = require(path[i].child(words[i]), routingKey);
     }
-    Node last = path[words.length];
-    DestinationSet destinations = require(last.destinations, routingKey);
-    destinations.remove(destination);
-    if (destinations.isEmpty()) {
-      last.destinations = null;
-    }
+    path[words.length].unbind(routingKey, MqttBinding.longKey(arguments.table()), destination);
     for (int i = words.length; i > 0 && path[i].isEmpty(); i--) {
       path[i - 1].removeChild(words[i - 1]);
     }
@@ -194,6 +232,9 @@ final class TopicTrie implements BindingIndex {
   void match(String routingKey, List<Routes> found, IntConsumer onVisited) {
     Walk walk = new Walk();
     walk.enter(root);
+    if (!mqttWildcards.isEmpty() && !routingKey.startsWith("$")) {
+      walk.enter(mqttWildcards);
+    }
     walk.swap();
     onVisited.accept(walk.active.size());
     String[] words = words(routingKey);
@@ -201,18 +242,16 @@ final class TopicTrie implements BindingIndex {
       walk.step(words[i]);
       onVisited.accept(walk.active.size());
       if ((i + 1) % WORDS_OF_A_STRETCH == 0) {
-        walk.retireLastHashes(found);
+        walk.retireLastHashes(words, found, onVisited);
       }
     }
     for (Node node : walk.active) {
-      if (node.destinations != null) {
-        found.add(node.destinations.routes());
-      }
+      node.collect(words, found, onVisited);
     }
   }
 
   boolean isEmpty() {
-    return root.isEmpty();
+    return root.isEmpty() && mqttWildcards.isEmpty();
   }
 
   private static String[] words(String key) {

@@ -40,6 +40,67 @@ class TopicTrieTest {
     assertThat(trie.isEmpty()).isTrue();
   }
 
+  /** A binding key keeps the first level of a long filter here, and has a hash for the others. */
+  @Property(tries = 3000)
+  void subscriptionsMatchByTheRulesOfMqtt(
+      @ForAll("filterLists") List<String> filters,
+      @ForAll("topics") String key,
+      @ForAll boolean areLong) {
+    TopicTrie trie = new TopicTrie();
+    List<Runnable> removals = new ArrayList<>();
+    Set<Long> expected = new HashSet<>();
+    for (String filter : filters) {
+      QueueDestination queue = queue(removals.size());
+      String bound = areLong ? filter.split("\\.", -1)[0] + ".#" : filter;
+      Arguments arguments =
+          Arguments.of(
+              areLong
+                  ? Map.of(MqttBinding.OPTIONS, 1, MqttBinding.FILTER, MqttBinding.swap(filter))
+                  : Map.of(MqttBinding.OPTIONS, 1));
+      trie.add(bound, arguments, queue);
+      removals.add(() -> trie.remove(bound, arguments, queue));
+      if (NaiveTopic.matches(filter, key) && (!key.startsWith("$") || filter.startsWith("$"))) {
+        expected.add(queue.definition().ref().id());
+      }
+    }
+
+    assertThat(match(trie, key)).isEqualTo(expected);
+    removals.forEach(Runnable::run);
+    assertThat(trie.isEmpty()).isTrue();
+  }
+
+  @Provide
+  Arbitrary<List<String>> filterLists() {
+    Arbitrary<String> levels =
+        Arbitraries.of("a", "ab", "", "$s", "*")
+            .list()
+            .ofMaxSize(4)
+            .map(words -> String.join(".", words));
+    return Arbitraries.oneOf(levels, levels.map(some -> some + ".#"), Arbitraries.just("#"))
+        .filter(filter -> !filter.isEmpty())
+        .list()
+        .ofMaxSize(8);
+  }
+
+  @Provide
+  Arbitrary<String> topics() {
+    return Arbitraries.of("a", "ab", "", "$s")
+        .list()
+        .ofMaxSize(5)
+        .map(words -> String.join(".", words))
+        .filter(topic -> !topic.isEmpty());
+  }
+
+  @Test
+  void aLongFilterRoutesNothingBeyondTheKeyThatRightsWereCheckedFor() {
+    TopicTrie trie = new TopicTrie();
+    trie.add(
+        "own", Arguments.of(Map.of(MqttBinding.OPTIONS, 1, MqttBinding.FILTER, "#")), queue(1));
+
+    assertThat(match(trie, "own")).containsExactly(1L);
+    assertThat(match(trie, "secret")).isEmpty();
+  }
+
   @Test
   void wildcardsInMessagesAreLiteral() {
     TopicTrie trie = new TopicTrie();
