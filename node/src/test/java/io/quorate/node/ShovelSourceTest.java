@@ -203,6 +203,48 @@ class ShovelSourceTest extends ShovelFixture {
   }
 
   @Test
+  void anAutoDeleteQueueOutlastsTheFailedConnectionOfAnotherShovel() throws Exception {
+    declareAutoDelete(Route.PULL);
+    put(Route.PULL, queues() + ",'src-predeclared':true");
+    leaveShovelAsLastConsumer();
+    String kept = channelOfLastConsumer();
+    String first = name;
+    String autoDelete = from;
+    name = first + "b";
+    from = autoDelete + "b";
+    source.queueDeclare(from, true, false, true, null);
+    put(Route.PULL, queues() + ",'src-predeclared':true");
+    joinClient();
+    String failing =
+        JsonParser.parseString(otherApi.succeed("GET", "consumers", ""))
+            .getAsJsonArray()
+            .asList()
+            .stream()
+            .map(JsonElement::getAsJsonObject)
+            .filter(one -> one.getAsJsonObject("queue").get("name").getAsString().equals(from))
+            .filter(
+                one ->
+                    one.get("ack_required").getAsBoolean()
+                        && one.get("prefetch_count").getAsInt() > 0)
+            .map(one -> one.getAsJsonObject("channel_details").get("connection_name").getAsString())
+            .findFirst()
+            .orElseThrow();
+
+    otherApi.succeed(
+        "DELETE", "connections/" + URLEncoder.encode(failing, UTF_8).replace("+", "%20"), "");
+
+    await(
+        "the end of that connection",
+        () -> !otherApi.succeed("GET", "connections", "").contains(failing));
+    api.succeed("DELETE", "parameters/shovel/%2F/" + name, "");
+    name = first;
+    from = autoDelete;
+    assertThat(channelsOfConsumers()).containsExactly(kept);
+    publish(0, 5);
+    assertThat(receive(target, to, 5)).isEqualTo(numbers(5));
+  }
+
+  @Test
   void theLastConsumerOfAnAutoDeleteQueueStaysWhileItsDestinationIsDown() throws Exception {
     declareAutoDelete(Route.THROUGH);
     put(Route.THROUGH, queues() + ",'src-predeclared':true,'dest-predeclared':true");

@@ -1,5 +1,8 @@
 package io.quorate.bridge.amqp091;
 
+import static io.quorate.bridge.remote.Channels.attempt;
+import static io.quorate.bridge.remote.RemoteBroker.knowsTransit;
+
 import com.google.protobuf.ByteString;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;

@@ -1,5 +1,7 @@
 package io.quorate.bridge.amqp091;
 
+import static io.quorate.bridge.remote.Channels.attempt;
+
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -7,10 +9,11 @@ import com.rabbitmq.client.ShutdownSignalException;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.Hooks;
 import io.quorate.bridge.net.BridgeUri;
+import io.quorate.bridge.remote.Channels;
+import io.quorate.bridge.remote.Channels.Request;
 import io.quorate.bridge.remote.Connections;
 import io.quorate.bridge.remote.SharedConnection;
-import io.quorate.frontend.core.ServerProperties;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.bridge.remote.Socket;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -19,11 +22,6 @@ import org.jspecify.annotations.Nullable;
 
 /** What remote sources and destinations share: one channel of a shared connection. For the loop. */
 abstract class RemoteEnd {
-
-  /** A request on a channel. */
-  interface Request<T> {
-    T run(Channel channel) throws IOException;
-  }
 
   final Context context;
   private final BridgeUri uri;
@@ -71,12 +69,60 @@ abstract class RemoteEnd {
           }
           catalogChanges = context.connections().catalogChanges();
           hooks.prepare(connection);
-          Channel opened = createChannel(connection);
-          channel = opened;
-          opened.addShutdownListener(signal -> context.post(() -> onChannelClosed(signal)));
+          Channel opened = Channels.open(connection);
+          use(opened);
           return setUp.run(opened);
         },
         then);
+  }
+
+  private void use(Channel opened) {
+    channel = opened;
+    opened.addShutdownListener(
+        signal ->
+            context.post(
+                () -> {
+                  if (opened.equals(channel)) {
+                    onChannelClosed(signal);
+                  }
+                }));
+  }
+
+  /**
+   * Changes to a connection of its own, which the failure of another bridge does not end. It stays
+   * where it is if this node or the other broker has no room. The channel must be unused.
+   *
+   * @param then gets the socket of the new connection; null without one
+   */
+  final void leaveSharedConnection(Consumer<@Nullable Socket> then) {
+    SharedConnection own = context.connections().acquireOwn(uri);
+    if (own == null) {
+      then.accept(null);
+      return;
+    }
+    Consumer<@Nullable Channel> onTried =
+        opened -> {
+          if (opened != null && !isClosed) {
+            release(shared(), channel());
+            shared = own;
+            use(opened);
+            then.accept(own.socket());
+            return;
+          }
+          context.connections().release(own);
+          if (!isClosed) {
+            then.accept(null);
+          }
+        };
+    context.then(own.call(Channels::open), onTried::accept, reason -> onTried.accept(null));
+  }
+
+  private void release(SharedConnection former, Channel unused) {
+    former.execute(
+        () -> {
+          Channels.abort(unused);
+          context.connections().release(former);
+        });
   }
 
   private <T> void call(Connections.Task<T> task, Consumer<T> then) {
@@ -138,7 +184,7 @@ abstract class RemoteEnd {
     } else {
       Runnable close =
           () -> {
-            abort(channel);
+            Channels.abort(channel);
             context.connections().release(used);
             closed.complete(null);
           };
@@ -149,40 +195,6 @@ abstract class RemoteEnd {
   }
 
   // ---- on the connection's thread
-
-  private static Channel createChannel(Connection connection) throws IOException {
-    return connection.openChannel().orElseThrow(() -> new IOException("no channel is free"));
-  }
-
-  private static void abort(@Nullable Channel channel) {
-    try {
-      if (channel != null && channel.isOpen()) {
-        channel.abort();
-      }
-    } catch (IOException | RuntimeException e) {
-      // The broker takes the deliveries back when the connection ends.
-    }
-  }
-
-  /**
-   * Runs a request that may fail on a channel of its own. Null if it fails with one of the codes.
-   */
-  static <T> @Nullable T attempt(Connection connection, Request<T> request, int... codes)
-      throws IOException {
-    Channel own = createChannel(connection);
-    try {
-      return request.run(own);
-    } catch (IOException e) {
-      for (int code : codes) {
-        if (Connections.replyCode(e) == code) {
-          return null;
-        }
-      }
-      throw e;
-    } finally {
-      abort(own);
-    }
-  }
 
   /**
    * Finds or declares a queue, and returns its ready messages; -1 if the user may not ask.
@@ -205,11 +217,5 @@ abstract class RemoteEnd {
     }
     attempt(connection, own -> own.queueDeclare(name, true, false, false, arguments));
     return 0;
-  }
-
-  /** Whether the broker is a Quorate that has transit queues and reads their numbers. */
-  static boolean knowsTransit(Connection connection) {
-    String level = String.valueOf(connection.getServerProperties().get(ServerProperties.LEVEL));
-    return level.matches("[0-9]{1,9}") && Integer.parseInt(level) >= Release.LEVEL_2;
   }
 }

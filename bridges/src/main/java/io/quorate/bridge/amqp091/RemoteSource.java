@@ -1,5 +1,7 @@
 package io.quorate.bridge.amqp091;
 
+import static io.quorate.bridge.remote.RemoteBroker.knowsTransit;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import com.rabbitmq.client.AMQP;
@@ -25,13 +27,16 @@ import io.quorate.bridge.TransitNames;
 import io.quorate.bridge.amqp10.QueueAddress;
 import io.quorate.bridge.amqp10.QueueInquiry;
 import io.quorate.bridge.amqp10.StandIn;
+import io.quorate.bridge.remote.Channels.Request;
 import io.quorate.bridge.remote.Connections;
-import io.quorate.bridge.remote.Declarations;
+import io.quorate.bridge.remote.RemoteQueue;
+import io.quorate.bridge.remote.RemoteQueue.AutoDelete;
 import io.quorate.bridge.remote.Socket;
+import io.quorate.bridge.remote.SourceKeeper;
+import io.quorate.bridge.remote.SourceKeeper.Wish;
 import io.quorate.frontend.core.Purpose;
 import io.quorate.frontend.core.StreamOptions;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.TransitQueue;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.system.PlainText;
 import java.io.IOException;
@@ -44,8 +49,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,12 +65,8 @@ public final class RemoteSource extends RemoteEnd implements Source {
 
   private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private static final long COUNT_NANOS = TimeUnit.SECONDS.toNanos(1);
-
   /** Checks take at most this part of the time of a connection's thread, which bridges share. */
   private static final int CHECK_SHARE = 10;
-
-  private static final String FROM_VERSION_4 = "[4-9]|\\d\\d";
 
   private static final int MAX_PREFETCH = 65_535;
 
@@ -79,22 +78,28 @@ public final class RemoteSource extends RemoteEnd implements Source {
     private boolean isLimited;
   }
 
-  /** Whether the queue is to be spared: see {@link Hooks.Polling#IF_AUTO_DELETE}. */
-  private enum Sparing {
-    NO,
-    YES,
-    /** No declaration tells it. */
-    INQUIRE
-  }
-
   /**
    * @param prefetch the highest one that suits the limit of the bridge and the size of its messages
    */
   private record Opened(
-      Socket socket, String queue, long ready, int prefetch, boolean isStream, Sparing sparing) {}
+      Socket socket,
+      String queue,
+      long ready,
+      int prefetch,
+      boolean isStream,
+      AutoDelete autoDelete) {
+
+    Opened on(Socket other) {
+      return new Opened(other, queue, ready, prefetch, isStream, autoDelete);
+    }
+  }
 
   private final BridgeSpec spec;
   private final From from;
+
+  /** Names the queue together with its broker. */
+  private final String queueUri;
+
   private final Prefetch prefetch;
   private final StreamPlace place;
   private final HeldMemory memory;
@@ -110,14 +115,10 @@ public final class RemoteSource extends RemoteEnd implements Source {
   /** Stays open for an auto-delete queue, since the user may not even declare it passively. */
   private @Nullable QueueInquiry inquiry;
 
-  private boolean isSpared;
+  /** Null until it is known whether the queue is auto-delete. */
+  private @Nullable SourceKeeper keeper;
 
-  /** Whether it has a consumer of an auto-delete queue, or is starting one. */
-  private boolean hasJoined;
-
-  /** The inquiry has failed. Polling deletes no queue, and needs no counts. */
-  private boolean mayBeAutoDelete;
-
+  private Wish wish = Wish.WAIT;
   private @Nullable String consumerTag;
   private boolean isEnding;
   private boolean isChanging;
@@ -125,7 +126,6 @@ public final class RemoteSource extends RemoteEnd implements Source {
   private boolean isPollPaused;
   private long pollPauseMs;
   private long checkAtNanos = System.nanoTime() + CHECK_NANOS;
-  private long countAtNanos = System.nanoTime();
   private int wantedPrefetch;
   private int consumerPrefetch;
   private int kept;
@@ -146,6 +146,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
     super(context, context.network().choose(spec.source().uris()), hooks);
     this.spec = spec;
     this.from = spec.source();
+    this.queueUri = uri() + " " + from.queue();
     this.prefetch = prefetch;
     this.place = place;
     this.memory = memory;
@@ -165,11 +166,10 @@ public final class RemoteSource extends RemoteEnd implements Source {
         result -> {
           opened = result;
           place.setStream(result.isStream);
-          result.socket.readProperties(channel().getChannelNumber(), content);
-          if (result.sparing == Sparing.INQUIRE) {
+          if (result.autoDelete == AutoDelete.UNKNOWN) {
             inquire();
           } else {
-            onOpen(result.sparing == Sparing.YES);
+            onProbed(result.autoDelete);
           }
         });
   }
@@ -177,26 +177,35 @@ public final class RemoteSource extends RemoteEnd implements Source {
   private void inquire() {
     QueueAddress queue = QueueAddress.ofAmqp091(address(), from.queue());
     inquiry = QueueInquiry.connect(context, queue, this::onInquiryLost);
-    inquiry.ask(answer -> onOpen(answer.isAutoDelete()), this::onInquiryLost);
+    inquiry.ask(
+        answer -> onProbed(answer.isAutoDelete() ? AutoDelete.YES : AutoDelete.NO),
+        this::onInquiryLost);
   }
 
   /** A user may be limited to one connection, a proxy to AMQP 0-9-1, or a broker by an alarm. */
   private void onInquiryLost(String reason) {
-    if (isSpared) {
+    if (keeper != null) {
       onLost("cannot count the consumers of the auto-delete queue over AMQP 1.0: " + reason);
     } else if (!isClosed) {
       String text = "%s polls its source, since it cannot ask whether that is auto-delete: %s";
       LOG.warn("{}", PlainText.printable(text.formatted(spec.key(), reason)));
-      mayBeAutoDelete = true;
-      onOpen(false);
+      onProbed(AutoDelete.UNKNOWN);
     }
   }
 
-  private void onOpen(boolean isAutoDelete) {
-    isSpared = isAutoDelete;
-    if (!isSpared) {
+  private void onProbed(AutoDelete autoDelete) {
+    keeper = new SourceKeeper(autoDelete, System.nanoTime());
+    if (autoDelete == AutoDelete.YES) {
+      leaveSharedConnection(this::onOpen); // a later change would have to give deliveries back
+    } else {
       closeInquiry();
+      onOpen(null);
     }
+  }
+
+  private void onOpen(@Nullable Socket own) {
+    opened = own == null ? opened() : opened().on(own);
+    opened().socket.readProperties(channel().getChannelNumber(), content);
     listener().onOpen(opened().ready, 0);
   }
 
@@ -209,7 +218,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
 
   private Opened setUp(Channel channel, Protection protection, long most) throws IOException {
     Connection connection = channel.getConnection();
-    long ready = declare(connection, from);
+    long ready = SourceDeclarations.declare(connection, from);
     long limit = spec.options().limit();
     if (limit == BridgeSpec.Options.QUEUE_LENGTH && ready < 0) {
       throw new IOException("the user may not ask for the length of the queue");
@@ -220,160 +229,36 @@ public final class RemoteSource extends RemoteEnd implements Source {
     String transit = TransitNames.name(context.broker(), spec);
     boolean isNumbered = spec.options().isNumbered() && protection != Protection.NONE;
     if (knowsTransit(connection)) {
-      if (isNumbered && beginTransit(connection, transit)) {
-        return new Opened(shared().socket(), transit, ready, highest, false, Sparing.NO);
+      if (isNumbered && SourceDeclarations.beginTransit(connection, from, transit)) {
+        return new Opened(shared().socket(), transit, ready, highest, false, AutoDelete.NO);
       } else if (spec.key().kind().equals(Bridges.SHOVEL) || hooks.followsCatalog()) {
-        endTransit(connection, transit); // of an earlier definition of a shovel or an exchange link
+        // An earlier definition of a shovel or an exchange link may have left one.
+        SourceDeclarations.endTransit(connection, transit);
       }
     }
-    boolean isStream = place.mayBeStream() && isStream(connection, from);
-    Sparing sparing = isStream ? Sparing.NO : sparing(connection);
-    return new Opened(shared().socket(), from.queue(), ready, highest, isStream, sparing);
+    boolean isStream = place.mayBeStream() && SourceDeclarations.isStream(connection, from);
+    AutoDelete autoDelete = isStream ? AutoDelete.NO : probeAutoDelete(connection);
+    return new Opened(shared().socket(), from.queue(), ready, highest, isStream, autoDelete);
   }
 
-  private Sparing sparing(Connection connection) throws IOException {
+  /** Only the refusals of RabbitMQ and Quorate are understood, and only RabbitMQ 4 can be asked. */
+  private AutoDelete probeAutoDelete(Connection connection) throws IOException {
+    RemoteQueue queue = new RemoteQueue(connection, from.queue());
     if (hooks.polling() != Hooks.Polling.IF_AUTO_DELETE
         || from.binding() != null
-        || !isRabbitMq(connection, "\\d+")) {
-      return Sparing.NO;
+        || !queue.broker().isAtLeast(1, 0)) {
+      return AutoDelete.NO;
     }
-    return switch (Declarations.difference(connection, from.queue())) {
-      case Declarations.AUTO_DELETE -> Sparing.YES;
-      case "" -> isRabbitMq(connection, FROM_VERSION_4) ? Sparing.INQUIRE : Sparing.NO;
-      default -> Sparing.NO;
-    };
-  }
-
-  /** Declares and binds the queue, so that it collects messages. Completes on the loop. */
-  public static CompletableFuture<?> collect(Context context, From from, StreamPlace place) {
-    return context
-        .connections()
-        .call(
-            context.network().choose(from.uris()),
-            connection -> {
-              declare(connection, from);
-              return place.mayBeStream() && isStream(connection, from);
-            })
-        .thenAcceptAsync(place::setStream, context::post);
-  }
-
-  private static long declare(Connection connection, From from) throws IOException {
-    long ready = findQueue(connection, from.queue(), from.queueArguments());
-    From.Binding binding = from.binding();
-    if (binding != null) {
-      attempt(
-          connection, own -> own.queueBind(from.queue(), binding.exchange(), binding.routingKey()));
-    }
-    return ready;
-  }
-
-  /**
-   * AMQP does not tell the type of a queue, and a copy of a record has its header too. But RabbitMQ
-   * and Quorate refuse an offset for any other queue.
-   */
-  private static boolean isStream(Connection connection, From from) throws IOException {
-    return isRabbitMq(connection, "3\\.1[1-9]|" + FROM_VERSION_4)
-        ? tryOffset(connection, from.queue()).isEmpty()
-        : from.consumerArguments().containsKey(StreamOptions.OFFSET);
-  }
-
-  /**
-   * Whether it may be a quorum queue of RabbitMQ 4, whose {@code x-expires} no declaration renews.
-   * The refusal of an offset ends with the type, unless a long name has cut that off. Blocks.
-   */
-  public static boolean ignoresDeclarations(Connection connection, String queue)
-      throws IOException {
-    if (knowsTransit(connection) || !isRabbitMq(connection, FROM_VERSION_4)) {
-      return false;
-    }
-    String refusal = tryOffset(connection, queue);
-    return refusal.endsWith("rabbit_quorum_queue")
-        || (refusal.endsWith("...") && Declarations.difference(connection, queue).startsWith("x-"));
-  }
-
-  /** Restarts the time of {@code x-expires}. Blocks. */
-  public static boolean renew(Connection connection, String queue) throws IOException {
-    attempt(connection, own -> own.queueDeclarePassive(queue));
-    return true;
-  }
-
-  private static boolean isRabbitMq(Connection connection, String versions) {
-    Map<String, Object> server = connection.getServerProperties();
-    return (server.get("product") + " " + server.get("version"))
-        .matches(".*RabbitMQ (" + versions + ")\\..*");
-  }
-
-  /** Returns why the broker refuses an offset for the queue; empty for a stream. */
-  private static String tryOffset(Connection connection, String queue) throws IOException {
-    try {
-      attempt(
-          connection,
-          own -> {
-            own.basicQos(1);
-            return own.basicConsume(
-                queue, false, Map.of(StreamOptions.OFFSET, "next"), new DefaultConsumer(own));
-          });
-      return "";
-    } catch (IOException e) {
-      if (Connections.reason(e).contains(StreamOptions.OFFSET)) {
-        return Connections.reason(e);
-      }
-      throw e;
-    }
-  }
-
-  /** False if the queue cannot have a transit queue, or the user may not declare it. */
-  private boolean beginTransit(Connection connection, String name) throws IOException {
-    Map<String, Object> arguments = TransitQueue.arguments(from.queue());
-    return attempt(
-            connection,
-            own -> {
-              own.queueDeclare(name, true, false, false, arguments);
-              return own.queueDelete(TransitNames.endMarker(name));
-            },
-            AMQP.ACCESS_REFUSED,
-            AMQP.PRECONDITION_FAILED)
-        != null;
-  }
-
-  private static void endTransit(Connection connection, String name) throws IOException {
-    attempt(
-        connection,
-        own -> {
-          own.queueDeclarePassive(name);
-          return own.queueDeclare(TransitNames.endMarker(name), true, false, false, Map.of());
-        },
-        AMQP.NOT_FOUND,
-        AMQP.ACCESS_REFUSED);
-  }
-
-  /** Removes what a bridge has declared at its source. */
-  public static CompletableFuture<?> remove(Context context, BridgeSpec spec, Set<Leftover> what) {
-    From from = spec.source();
-    From.Binding binding = from.binding();
-    if (binding == null && !spec.options().isNumbered()) {
-      return CompletableFuture.completedFuture(null);
-    }
-    return context
-        .connections()
-        .run(
-            context.network().choose(from.uris()),
-            connection -> {
-              if (binding != null && what.contains(Leftover.QUEUE)) {
-                attempt(connection, own -> own.queueDelete(from.queue()));
-              } else if (binding != null && what.contains(Leftover.BINDING)) {
-                attempt(
-                    connection,
-                    own -> own.queueUnbind(from.queue(), binding.exchange(), binding.routingKey()));
-              }
-              if (what.contains(Leftover.TRANSIT) && knowsTransit(connection)) {
-                endTransit(connection, TransitNames.name(context.broker(), spec));
-              }
-            });
+    AutoDelete found = queue.autoDelete();
+    return found == AutoDelete.UNKNOWN && !queue.broker().isAtLeast(4, 0) ? AutoDelete.NO : found;
   }
 
   private Opened opened() {
     return Objects.requireNonNull(opened);
+  }
+
+  private SourceKeeper keeper() {
+    return Objects.requireNonNull(keeper);
   }
 
   private Listener listener() {
@@ -417,54 +302,36 @@ public final class RemoteSource extends RemoteEnd implements Source {
       return;
     }
     checkSource();
-    String tag = consumerTag;
-    if (isChanging || isClosed) {
-      return;
-    } else if (tag == null && isWanted && room > 0) {
-      if (mayBeAutoDelete || hooks.polling() == Hooks.Polling.NOW) {
-        poll();
-      } else if (isSpared) {
-        pollOrJoin();
-      } else {
-        startConsumer(null);
-      }
-    } else if (tag != null && isWanted && needsMorePrefetch()) {
-      startConsumer(tag);
-    } else if (tag != null && !isWanted) {
-      if (!isSpared || !hooks.takesBacklog()) {
-        cancel(tag);
-      } else if (canCount() && !standIn.mayBeCounted()) {
-        countThen(this::canLeave, counts -> leave(tag, counts));
-      }
+    wish = wish(isWanted, room);
+    if (!isChanging && !isClosed) {
+      boolean canTrustCount =
+          !standIn.mayBeCounted() && !context.connections().isBeingLeft(queueUri);
+      // No answer is read from a full socket.
+      run(keeper().next(wish, !isFull, canTrustCount, System.nanoTime()));
     }
   }
 
-  /** An auto-delete queue ends with its last consumer, and so do its unacknowledged messages. */
-  private boolean canLeave(QueueInquiry.Answer counts) {
-    return counts.consumers() > 1 || (counts.ready() == 0 && unacked.isEmpty());
+  private Wish wish(boolean isWanted, long room) {
+    if (!isWanted) {
+      return !hooks.takesBacklog() ? Wish.ABANDON : isEnding ? Wish.END : Wish.LEAVE;
+    }
+    return room <= 0 ? Wish.WAIT : hooks.polling() == Hooks.Polling.NOW ? Wish.POLL : Wish.READ;
   }
 
-  /**
-   * Two bridges that leave together have counted each other. Those of one connection share its
-   * thread, so one request counts again and cancels.
-   */
-  private void leave(String tag, QueueInquiry.Answer counts) {
-    if (isEnding && counts.consumers() <= 1) {
-      listener().onInterrupted(); // only close() keeps the queue and its bindings for a successor
-      return;
+  private void run(SourceKeeper.Action action) {
+    context.connections().noteLeaving(queueUri, keeper());
+    switch (action) {
+      case POLL -> poll();
+      case COUNT -> count();
+      case CONSUME -> {
+        if (consumerTag == null || needsMorePrefetch()) {
+          startConsumer(consumerTag);
+        }
+      }
+      case CANCEL -> cancel(Objects.requireNonNull(consumerTag));
+      case CLOSE -> listener().onInterrupted();
+      case NONE -> {}
     }
-    if (inquiry != null || counts.consumers() <= 1) {
-      cancel(tag);
-      return;
-    }
-    change(
-        channel -> {
-          if (channel.consumerCount(from.queue()) <= 1) {
-            return tag;
-          }
-          channel.basicCancel(tag);
-          return "";
-        });
   }
 
   private void cancel(String tag) {
@@ -475,54 +342,41 @@ public final class RemoteSource extends RemoteEnd implements Source {
         });
   }
 
-  @Override
-  public boolean holdsQueue() {
-    return isSpared && isConsuming();
+  private void onCancelled() {
+    keeper().onCancelled();
+    context.connections().noteLeaving(queueUri, keeper());
   }
 
-  /** Beside another consumer the bridge consumes too, so that the queue outlasts that one. */
-  private void pollOrJoin() {
-    if (canCount()) {
-      countThen(counts -> counts.consumers() > 0, counts -> startConsumer(null));
+  @Override
+  public boolean holdsQueue() {
+    return keeper().holdsQueue();
+  }
+
+  private void count() {
+    isChanging = true;
+    if (inquiry == null) {
+      request(
+          channel -> channel.queueDeclarePassive(from.queue()),
+          ok -> onCounted(ok.getConsumerCount(), ok.getMessageCount()));
     } else {
-      poll();
+      inquiry.ask(
+          answer -> onCounted(answer.consumers(), answer.ready()),
+          reason -> {
+            keeper().onNotCounted(System.nanoTime());
+            afterCount(SourceKeeper.Action.NONE);
+          });
     }
   }
 
-  /** No answer is read from a full socket. */
-  private boolean canCount() {
-    return !isFull && System.nanoTime() - countAtNanos >= 0;
+  private void onCounted(long consumers, long ready) {
+    afterCount(keeper().onCounted(wish, consumers, ready + unacked.size(), System.nanoTime()));
   }
 
-  /** Begins a change of the consumer if the counts of the queue allow it. Else it counts later. */
-  private void countThen(
-      Predicate<QueueInquiry.Answer> condition, Consumer<QueueInquiry.Answer> change) {
-    long begunNanos = System.nanoTime();
-    isChanging = true;
-    Runnable countLater =
-        () -> {
-          isChanging = false;
-          countAtNanos =
-              begunNanos + Math.max(COUNT_NANOS, CHECK_SHARE * (System.nanoTime() - begunNanos));
-          listener().onConsumerChanged();
-        };
-    Consumer<QueueInquiry.Answer> onCounted =
-        counts -> {
-          if (condition.test(counts)) {
-            change.accept(counts);
-          } else {
-            countLater.run();
-          }
-        };
-    if (inquiry != null) {
-      inquiry.ask(onCounted, reason -> countLater.run());
-    } else {
-      request(
-          channel -> {
-            AMQP.Queue.DeclareOk ok = channel.queueDeclarePassive(from.queue());
-            return new QueueInquiry.Answer(true, ok.getMessageCount(), ok.getConsumerCount());
-          },
-          onCounted);
+  private void afterCount(SourceKeeper.Action action) {
+    isChanging = false;
+    run(action);
+    if (action == SourceKeeper.Action.NONE) {
+      listener().onConsumerChanged();
     }
   }
 
@@ -587,7 +441,6 @@ public final class RemoteSource extends RemoteEnd implements Source {
    * between the two, since an auto-delete queue would end without one.
    */
   private void startConsumer(@Nullable String replaced) {
-    hasJoined = isSpared;
     consumerPrefetch = wantedPrefetch;
     keptBeforeConsumer = kept;
     int count = Math.min(MAX_PREFETCH, wantedPrefetch + Math.min(MAX_KEPT, kept));
@@ -633,7 +486,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
           channel -> {
             hooks.repair(channel.getConnection());
             if (transit != null) {
-              beginTransit(channel.getConnection(), transit);
+              SourceDeclarations.beginTransit(channel.getConnection(), from, transit);
             }
             return findQueue(channel.getConnection(), from.queue(), from.queueArguments());
           },
@@ -655,7 +508,9 @@ public final class RemoteSource extends RemoteEnd implements Source {
         tag -> {
           isChanging = false;
           consumerTag = tag.isEmpty() ? null : tag;
-          hasJoined &= consumerTag != null;
+          if (consumerTag == null) {
+            onCancelled();
+          }
           listener().onConsumerChanged();
         });
   }
@@ -734,7 +589,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
     public void handleCancel(String tag) {
       context.post(
           () -> {
-            hasJoined = false;
+            onCancelled();
             onLost("the broker has cancelled the consumer; the queue may be deleted");
           });
     }
@@ -878,7 +733,8 @@ public final class RemoteSource extends RemoteEnd implements Source {
   public CompletableFuture<Void> close() {
     closeInquiry();
     Opened was = opened;
-    if (was == null) {
+    SourceKeeper closing = keeper;
+    if (was == null || closing == null) {
       return closeChannel();
     }
     was.socket.setFull(this, false);
@@ -887,10 +743,11 @@ public final class RemoteSource extends RemoteEnd implements Source {
     int number = channel().getChannelNumber();
     // Without our consumer the queue may be a new one, and a first consumer would endanger that.
     CompletableFuture<Void> closed =
-        hasJoined && channel().isOpen()
+        closing.close() && channel().isOpen()
             ? standIn.replace(
-                QueueAddress.ofAmqp091(address(), from.queue()), this::closeChannelAfter)
+                QueueAddress.ofAmqp091(address(), from.queue()), closing, this::closeChannelAfter)
             : closeChannel();
+    context.connections().noteLeaving(queueUri, closing);
     return closed.thenRun(() -> context.post(() -> was.socket.stopReading(number, content)));
   }
 }

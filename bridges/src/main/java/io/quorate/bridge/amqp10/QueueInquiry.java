@@ -3,7 +3,8 @@ package io.quorate.bridge.amqp10;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Connection;
 import io.quorate.bridge.Context;
-import io.quorate.bridge.remote.Declarations;
+import io.quorate.bridge.remote.RemoteBroker;
+import io.quorate.bridge.remote.RemoteQueue;
 import io.quorate.frontend.message.Addresses;
 import java.io.IOException;
 import java.util.Map;
@@ -84,8 +85,9 @@ public final class QueueInquiry {
   static boolean isAnswered(Session session) {
     Map<Symbol, Object> server = session.getConnection().getRemoteProperties();
     return server != null
-        && (server.get(Symbol.valueOf("product")) + " " + server.get(Symbol.valueOf("version")))
-            .matches("RabbitMQ ([4-9]|\\d\\d)\\..*");
+        && RemoteBroker.of(
+                server.get(Symbol.valueOf("product")), server.get(Symbol.valueOf("version")))
+            .isAtLeast(4, 0);
   }
 
   void attach(Session session) {
@@ -132,13 +134,14 @@ public final class QueueInquiry {
   }
 
   private Answer declare(Connection connection) throws IOException {
-    AMQP.Queue.DeclareOk counts = Declarations.count(connection, queue.name());
-    String difference = Declarations.difference(connection, queue.name());
-    if (difference.isEmpty()) {
+    RemoteQueue remote = new RemoteQueue(connection, queue.name());
+    AMQP.Queue.DeclareOk counts = remote.count();
+    RemoteQueue.AutoDelete autoDelete = remote.autoDelete();
+    if (autoDelete == RemoteQueue.AutoDelete.UNKNOWN) {
       throw new IOException("the user may not declare the queue");
     }
     return new Answer(
-        difference.equals(Declarations.AUTO_DELETE),
+        autoDelete == RemoteQueue.AutoDelete.YES,
         counts.getMessageCount(),
         counts.getConsumerCount());
   }

@@ -2,8 +2,10 @@ package io.quorate.bridge.amqp10;
 
 import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.Context;
+import io.quorate.bridge.remote.SourceKeeper;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.raftqueue.api.system.PlainText;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -23,9 +25,6 @@ public final class StandIn {
 
   private static final long COUNT_MS = 1_000;
 
-  /** A single count can still include the consumer that has just been replaced. */
-  private static final int SIGHTINGS = 2;
-
   /** So long a broker may still count a consumer whose connection is closing. */
   private static final long LEAVING_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -38,8 +37,8 @@ public final class StandIn {
   /** The consumers of the bridge that are about to end. */
   private int replacing;
 
-  /** The latest counts in a row that have shown another consumer. */
-  private int sightings;
+  /** That of the source which has closed last. */
+  private @Nullable SourceKeeper keeper;
 
   /**
    * @param isPlanned whether the bridge is still defined with this source, for whichever node
@@ -58,7 +57,9 @@ public final class StandIn {
    * @return the result of {@code endAfter}
    */
   public CompletableFuture<Void> replace(
-      QueueAddress queue, Function<CompletableFuture<?>, CompletableFuture<Void>> endAfter) {
+      QueueAddress queue,
+      SourceKeeper closed,
+      Function<CompletableFuture<?>, CompletableFuture<Void>> endAfter) {
     if (!isPlanned.getAsBoolean()) {
       return endAfter.apply(CompletableFuture.completedFuture(null));
     }
@@ -67,7 +68,7 @@ public final class StandIn {
       attachment.open();
     }
     replacing++;
-    sightings = 0;
+    keeper = closed;
     CompletableFuture<Void> ended = endAfter.apply(attachment.tried);
     ended.thenRunAsync(() -> replacing--, context::post);
     return ended;
@@ -114,15 +115,14 @@ public final class StandIn {
       }
       if (tried.isDone() && !isCounting) {
         isCounting = true;
-        inquiry.ask(counts -> onCounted(counts.consumers() > 1), reason -> onCounted(false));
+        inquiry.ask(counts -> onCounted(counts.consumers() - 1), reason -> onCounted(0));
       }
       tickLater();
     }
 
-    private void onCounted(boolean hasOther) {
+    private void onCounted(long others) {
       isCounting = false;
-      sightings = replacing == 0 && hasOther ? sightings + 1 : 0;
-      if (sightings >= SIGHTINGS) {
+      if (Objects.requireNonNull(keeper).mayStandInLeave(replacing == 0 ? others : 0)) {
         close();
       }
     }

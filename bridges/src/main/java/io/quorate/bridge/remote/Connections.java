@@ -9,12 +9,15 @@ import io.quorate.bridge.net.Network;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The connections of a node to other brokers. Bridges share one for each URI and direction: a
@@ -36,6 +39,10 @@ public final class Connections implements AutoCloseable {
   private final int maxConnections;
   private final List<SharedConnection> all = new ArrayList<>();
   private final List<CompletableFuture<Void>> closing = new ArrayList<>();
+
+  /** For each remote queue, the source that is leaving it. */
+  private final Map<String, SourceKeeper> leaving = new ConcurrentHashMap<>();
+
   private final AtomicLong reserved = new AtomicLong();
   private final AtomicLong catalogChanges = new AtomicLong();
 
@@ -83,11 +90,36 @@ public final class Connections implements AutoCloseable {
         alike.stream().filter(one -> one.users < most).findFirst().orElse(null);
     if (found == null) {
       requireRoom();
-      found = new SharedConnection(dialer, uri, isPublishing);
+      found = new SharedConnection(dialer, uri, isPublishing, false);
       all.add(found);
     }
     found.users++;
     return found;
+  }
+
+  /** A connection that gets no further user. Null if the other bridges may need the room. */
+  public synchronized @Nullable SharedConnection acquireOwn(BridgeUri uri) {
+    if (2 * (all.size() + reserved.get() + 1) > maxConnections) {
+      return null;
+    }
+    SharedConnection own = new SharedConnection(dialer, uri, false, true);
+    own.users++;
+    all.add(own);
+    return own;
+  }
+
+  /** Whether a source is leaving a queue. Two that left together would have counted each other. */
+  public boolean isBeingLeft(String queue) {
+    return leaving.containsKey(queue);
+  }
+
+  /** Call whenever the state of a keeper may have changed. */
+  public void noteLeaving(String queue, SourceKeeper keeper) {
+    if (keeper.state() == SourceKeeper.State.LEAVING) {
+      leaving.putIfAbsent(queue, keeper);
+    } else {
+      leaving.remove(queue, keeper);
+    }
   }
 
   private void requireRoom() throws IOException {

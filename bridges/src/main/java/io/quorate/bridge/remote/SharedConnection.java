@@ -30,6 +30,7 @@ public final class SharedConnection {
   private final Dialer dialer;
   private final BridgeUri uri;
   private final boolean isPublishing;
+  private final boolean isOwn;
   private final ThreadPoolExecutor thread =
       new ThreadPoolExecutor(
           0,
@@ -49,14 +50,15 @@ public final class SharedConnection {
   private volatile @Nullable String blockedReason;
   private volatile int maxUsers = MAX_USERS;
 
-  SharedConnection(Dialer dialer, BridgeUri uri, boolean isPublishing) {
+  SharedConnection(Dialer dialer, BridgeUri uri, boolean isPublishing, boolean isOwn) {
+    this.isOwn = isOwn;
     this.dialer = dialer;
     this.uri = uri;
     this.isPublishing = isPublishing;
   }
 
   boolean isFor(BridgeUri other, boolean isOtherPublishing) {
-    return isPublishing == isOtherPublishing && uri.equals(other);
+    return !isOwn && isPublishing == isOtherPublishing && uri.equals(other);
   }
 
   /**

@@ -9,7 +9,7 @@ import io.quorate.bridge.Hooks;
 import io.quorate.bridge.Note;
 import io.quorate.bridge.Source.Leftover;
 import io.quorate.bridge.To;
-import io.quorate.bridge.amqp091.RemoteSource;
+import io.quorate.bridge.amqp091.SourceDeclarations;
 import io.quorate.bridge.local.LocalSource;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.raftqueue.api.Broker;
@@ -143,7 +143,7 @@ final class Cleanup {
     CompletableFuture<?> ofSource =
         spec.source().isLocal()
             ? LocalSource.remove(context, spec, what)
-            : RemoteSource.remove(context, spec, what);
+            : SourceDeclarations.remove(context, spec, what);
     CompletableFuture<?> ofHooks = CompletableFuture.completedFuture(null);
     List<BridgeUri> uris =
         spec.source().isLocal() && spec.destination() instanceof To to

@@ -4,7 +4,7 @@ import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.From;
 import io.quorate.bridge.Hooks;
-import io.quorate.bridge.amqp091.RemoteSource;
+import io.quorate.bridge.amqp091.SourceDeclarations;
 import io.quorate.bridge.local.LocalSource;
 import io.quorate.bridge.shovel.Shovels;
 import io.quorate.raftqueue.api.CurrentCatalog;
@@ -123,6 +123,6 @@ final class Collector {
     }
     return from.isLocal()
         ? new LocalSource(context, spec, Hooks.NONE, carryover.memory()).collect()
-        : RemoteSource.collect(context, from, carryover.place());
+        : SourceDeclarations.collect(context, from, carryover.place());
   }
 }

@@ -2,10 +2,10 @@ package io.quorate.bridge.run;
 
 import io.quorate.bridge.Context;
 import io.quorate.bridge.From;
-import io.quorate.bridge.amqp091.RemoteSource;
 import io.quorate.bridge.amqp10.BriefConsumer;
 import io.quorate.bridge.amqp10.QueueAddress;
 import io.quorate.bridge.local.LocalSource;
+import io.quorate.bridge.remote.RemoteQueue;
 import io.quorate.bridge.remote.SharedConnection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -74,7 +74,7 @@ final class SourceLease {
       return needsConsumer ? consume(queue) : declare(queue);
     }
     return connect(queue)
-        .call(opened -> RemoteSource.ignoresDeclarations(opened, queue.name()))
+        .call(opened -> new RemoteQueue(opened, queue.name()).ignoresDeclarations())
         .thenComposeAsync(
             answer -> {
               needsConsumer = answer;
@@ -84,7 +84,7 @@ final class SourceLease {
   }
 
   private CompletableFuture<?> declare(QueueAddress queue) {
-    return connect(queue).call(opened -> RemoteSource.renew(opened, queue.name()));
+    return connect(queue).call(opened -> new RemoteQueue(opened, queue.name()).count());
   }
 
   private CompletableFuture<?> consume(QueueAddress queue) {
