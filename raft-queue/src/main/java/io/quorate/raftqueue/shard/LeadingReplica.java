@@ -7,7 +7,6 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.queue.leader.Agenda;
-import io.quorate.raftqueue.queue.leader.CatalogProof;
 import io.quorate.raftqueue.queue.leader.FailedDecisions;
 import io.quorate.raftqueue.queue.leader.LeaderContext;
 import io.quorate.raftqueue.queue.leader.QueueDefinitions;
@@ -280,7 +279,7 @@ final class LeadingReplica implements LeaderContext {
   }
 
   @Override
-  public void forward(DeadLetter letter, CatalogProof current, Consumer<DeadLetter.Fate> done) {
+  public void forward(DeadLetter letter, Consumer<DeadLetter.Fate> done) {
     services.forward(letter, whileLeading(done));
   }
 

@@ -20,6 +20,7 @@ import io.quorate.raftqueue.api.CatalogChange.UnbindQueue;
 import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.QueueRole;
 import io.quorate.raftqueue.api.Remnant;
 import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.VhostDefinition;

@@ -306,9 +306,10 @@ class ThrowingLeaderTest {
   @Test
   void aQueueThatThrowsWhenItDeliversHoldsUpNoOther() {
     Shard shard = new Shard();
-    shard.stepped.throwFor(queue -> queue == BAD && isIn("deliver"));
+    shard.stepped.throwFor(queue -> false);
     int number = shard.publish(1, List.of(1L, BAD));
     shard.settle();
+    shard.stepped.throwFor(queue -> queue == BAD && isIn("deliver"));
     shard.stepped.loseLeadership(); // the next leader asks for the definition when it delivers
     shard.stepped.becomeLeader(2);
     shard.settle();

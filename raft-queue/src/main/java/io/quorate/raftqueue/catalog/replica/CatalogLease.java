@@ -108,6 +108,11 @@ public final class CatalogLease {
     return endNanos - now > 0;
   }
 
+  /** As {@link #isHeld}, for a caller that may not need the lease: it causes no renewal. */
+  public boolean isStillHeld() {
+    return endNanos - timer.nanos() > 0;
+  }
+
   /**
    * Completes when the catalog has every change that was answered before this call; never while the
    * catalog has no majority. A caller that gives up completes the future itself.

@@ -78,6 +78,11 @@ public final class CatalogQueues implements QueueDefinitions {
   }
 
   @Override
+  public boolean holdsLease() {
+    return replica.lease().isStillHeld();
+  }
+
+  @Override
   public void whenCurrent(Runnable task) {
     replica.lease().whenHeld(task);
   }

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Ends consumers that keep a message for too long: {@code x-consumer-timeout} of the consumer, or
@@ -31,8 +30,8 @@ final class ConsumerTimeout {
   /** The timeout for which the latest check is scheduled; unlimited while none is. */
   private long scheduledForMs = QueueSettings.UNLIMITED;
 
-  /** The number of the latest check. Earlier ones were scheduled for a longer timeout. */
-  private long latestCheck;
+  /** Whether a check has found overdue consumers, and lacked the catalog's lease. */
+  private boolean awaitsLease;
 
   private Timer timer = Timer.NONE;
 
@@ -62,28 +61,29 @@ final class ConsumerTimeout {
         : timeout;
   }
 
-  void schedule() {
-    long timeout = Math.min(shortestOwnMs, findTimeoutMs(queue.settings(), 0));
+  /** Plans the next check. */
+  void schedule(Turn turn) {
+    if (awaitsLease && turn.requireLease()) {
+      awaitsLease = false;
+      checkAfter(0);
+    }
+    long timeout = Math.min(shortestOwnMs, findTimeoutMs(turn.settings(), 0));
     if (timeout < scheduledForMs && queue.messages().unackedCount() > 0) {
       scheduledForMs = timeout;
-      long check = ++latestCheck;
-      timer.cancel();
-      timer =
-          queue.schedule(
-              () -> checkTimeouts(check, null),
-              Math.max(
-                  MIN_TIMEOUT_CHECK_MS,
-                  Math.min(QueueRules.MAX_DELAY_MS, timeout / TIMEOUT_CHECKS)));
+      checkAfter(
+          Math.max(MIN_TIMEOUT_CHECK_MS, Math.min(Timer.MAX_DELAY_MS, timeout / TIMEOUT_CHECKS)));
     }
   }
 
+  private void checkAfter(long delayMs) {
+    timer.cancel();
+    timer = queue.schedule(() -> check(queue.beginTurn()), delayMs);
+  }
+
   /** Also forgets the timeouts of consumers that are gone. */
-  private void checkTimeouts(long check, @Nullable CatalogProof current) {
-    if (check != latestCheck) {
-      return;
-    }
+  private void check(Turn turn) {
     long now = queue.nanoTime();
-    QueueSettings settings = current == null ? queue.settings() : queue.settings(current);
+    QueueSettings settings = turn.settings();
     shortestOwnMs = QueueSettings.UNLIMITED;
     queue.consumers().allActive().forEach(this::watch);
     Set<Consumer> overdue = new LinkedHashSet<>();
@@ -104,13 +104,13 @@ final class ConsumerTimeout {
               }
             });
     if (!overdue.isEmpty() || !gotten.isEmpty()) {
-      if (current == null) { // a requeue counts against the delivery limit
-        queue.withCurrentCatalog(proof -> checkTimeouts(check, proof));
+      if (!turn.requireLease()) { // a requeue counts against the delivery limit
+        awaitsLease = true;
         return;
       }
       end.accept(overdue, gotten);
     }
     scheduledForMs = QueueSettings.UNLIMITED;
-    schedule();
+    schedule(turn);
   }
 }

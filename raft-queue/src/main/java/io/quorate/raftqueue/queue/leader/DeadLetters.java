@@ -6,10 +6,8 @@ import io.quorate.log.v1.Placement;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.QueueState;
-import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
@@ -48,30 +46,17 @@ final class DeadLetters extends Forwarder {
     this.budget = queue.leaders.letterBudget;
   }
 
-  /**
-   * The operation that drops messages, as dead letters if the queue has an exchange for them.
-   *
-   * @param settings those that chose the messages, read with this proof. A second read could find
-   *     their policy deleted, and its dead-letter exchange with it
-   */
-  Drop.Builder drop(
-      Removal removal, List<Long> positions, QueueSettings settings, CatalogProof current) {
-    Drop.Builder drop = removal.toDrop(queue.id()).addAllPositions(positions);
-    LetterRoute route = routeOf(settings);
-    drop.setDeadLetter(route != null);
-    return route != null ? drop.setRoute(route) : drop;
-  }
-
   /** For a message that the length limit of these settings refuses. */
-  Placement refusal(QueueSettings settings, CatalogProof current) {
+  Placement refusal(QueueSettings settings) {
     LetterRoute route = settings.deadLettersRefused() ? routeOf(settings) : null;
     Placement.Builder refusal =
         Placement.newBuilder().setRefused(true).setDeadLetter(route != null);
     return (route != null ? refusal.setRoute(route) : refusal).build();
   }
 
+  /** Null if dropped messages become no dead letters. */
   @SuppressWarnings("ReferenceEquality") // the queue keeps its settings until they may have changed
-  private @Nullable LetterRoute routeOf(QueueSettings settings) {
+  @Nullable LetterRoute routeOf(QueueSettings settings) {
     if (settings != routeSource) {
       routeSource = settings;
       presentRoute = DeadLetter.routeOf(settings);
@@ -101,11 +86,10 @@ final class DeadLetters extends Forwarder {
   }
 
   /** An old catalog would route a letter past a queue that is bound, or drop it. */
-  void forward(QueueMessages messages) {
-    CatalogProof current = count() == 0 ? null : queue.currentCatalog();
-    if (current != null) {
+  void forward(QueueMessages messages, Turn turn) {
+    if (count() > 0 && turn.requireLease()) {
       // The present settings come first, so that an operator can correct a wrong exchange.
-      LetterRoute present = routeOf(queue.settings(current));
+      LetterRoute present = routeOf(turn.settings());
       forward(
           messages,
           (letter, done) ->
@@ -113,7 +97,6 @@ final class DeadLetters extends Forwarder {
                   present == null || letter.reason() == Drop.Reason.ACKED
                       ? letter
                       : letter.withRoute(present),
-                  current,
                   done));
     }
   }
@@ -150,11 +133,5 @@ final class DeadLetters extends Forwarder {
   boolean isMovable(QueueState state, long position) {
     return state.letterReason(position) != Drop.Reason.ACKED
         && nanosInFlight(position) < STALLED_NANOS;
-  }
-
-  /** An ack whose messages stay as letters until the history has them. */
-  Drop.Builder toHistory(@Nullable String stream) {
-    Drop.Builder drop = Removal.ACKED.toDrop(queue.id()).setDeadLetter(true);
-    return stream != null ? drop.setRoute(LetterRoute.newBuilder().setRoutingKey(stream)) : drop;
   }
 }

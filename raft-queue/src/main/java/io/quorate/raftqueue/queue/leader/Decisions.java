@@ -12,7 +12,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,10 +26,10 @@ final class Decisions {
 
   private static final Logger LOG = LoggerFactory.getLogger(ShardLeader.class);
 
-  /** How much an operation depends on a {@link CatalogProof}. */
+  /** How much an operation depends on the catalog's lease. */
   private enum Need {
     NONE,
-    /** It can keep its messages instead: see {@link FifoReleases#fateOfAcks}. */
+    /** It can keep its messages instead: see {@link Removals.Reason#ACKED}. */
     WANTED,
     REQUIRED
   }
@@ -117,13 +116,16 @@ final class Decisions {
       return false;
     }
     Need need = needOf(operation);
-    CatalogProof current = need == Need.NONE ? null : queues.catalog.ask(resume);
-    if (current == null
+    boolean hasLease = need != Need.NONE && definitions.isCurrent();
+    if (need != Need.NONE && !hasLease) {
+      queues.catalog.await(resume);
+    }
+    if (!hasLease
         && (need == Need.REQUIRED || (need == Need.WANTED && !queues.catalog.isOverdue()))) {
       return false;
     }
     boolean cannotWait = frontend.twinWaits >= MAX_TWIN_WAITS;
-    if (current != null && !cannotWait && awaitsTwin(frontend, operation, current, mayDeliver)) {
+    if (hasLease && !cannotWait && awaitsTwin(frontend, operation, mayDeliver)) {
       frontend.awaitsTwin = true;
       context.requestFlush(); // the operations before it may be delayed acks
       return false;
@@ -135,14 +137,14 @@ final class Decisions {
           decided =
               isOverQuota(frontend, operation)
                   ? refusal(operation)
-                  : decideEnqueue(operation, current, cannotWait);
+                  : decideEnqueue(operation, hasLease, cannotWait);
         }
       }
       case ACK, REQUEUE -> {
         if (!queues.knows(released(operation).getQueueId())) {
           return false;
         }
-        decided = decideRelease(frontend, operation, meant(frontend, operation), current);
+        decided = decideRelease(frontend, operation, meant(frontend, operation), hasLease);
       }
       case APPEND, STORE_OFFSET, RETAIN -> {
         if (!createIfMissing(streamId(operation))) {
@@ -169,7 +171,7 @@ final class Decisions {
                     operation,
                     meant,
                     (part, follows) ->
-                        decide(frontend, part, meant, current, follows || cannotWait));
+                        decide(frontend, part, meant, hasLease, follows || cannotWait));
       }
       case MOVE_PART -> {
         if (operation.getMovePart().getQueueId() > definitions.lastQueueId()) {
@@ -197,8 +199,7 @@ final class Decisions {
    * node are applied, and the queue has delivered or dropped what follows from them. It does not
    * wait for other nodes, which may never pause.
    */
-  private boolean awaitsTwin(
-      FrontendSession frontend, Operation operation, CatalogProof current, boolean mayDeliver) {
+  private boolean awaitsTwin(FrontendSession frontend, Operation operation, boolean mayDeliver) {
     if (operation.getSequence() <= frontend.proposedBefore) {
       return false;
     }
@@ -207,8 +208,11 @@ final class Decisions {
       for (int i = 0; enqueue.hasKeys() && i < enqueue.getQueueIdsCount(); i++) {
         QueueLeader queue = queues.find(enqueue.getQueueIds(i));
         if (queue != null
-            && queue.hasTwinInDoubt(enqueue, current)
-            && !(mayDeliver && frontend.isSettled() && queue.deliverPending())) {
+            && queue.hasTwinInDoubt(enqueue, queue.beginTurn(true))
+            && !(mayDeliver
+                && frontend.isSettled()
+                && queue.deliverPending()
+                && queue.admits(Act.COMPARE))) {
           return true;
         }
       }
@@ -277,23 +281,23 @@ final class Decisions {
       FrontendSession frontend,
       Operation operation,
       Predicate<Unacked> meant,
-      @Nullable CatalogProof current,
+      boolean hasLease,
       boolean cannotWait) {
     return switch (operation.getKindCase()) {
-      case ENQUEUE -> decideEnqueue(operation, current, cannotWait);
+      case ENQUEUE -> decideEnqueue(operation, hasLease, cannotWait);
       case STORE_OFFSET -> operation; // only apply knows what is stored by then
-      default -> decideRelease(frontend, operation, meant, current);
+      default -> decideRelease(frontend, operation, meant, hasLease);
     };
   }
 
   /** An operation with what becomes of its message in each queue, if a queue has rules for it. */
-  private Operation decideEnqueue(
-      Operation operation, @Nullable CatalogProof current, boolean cannotWait) {
+  private Operation decideEnqueue(Operation operation, boolean hasLease, boolean cannotWait) {
     Enqueue enqueue = operation.getEnqueue();
     Enqueue.Builder placed = null;
     for (int i = 0; i < enqueue.getQueueIdsCount(); i++) {
       QueueLeader queue = queues.find(enqueue.getQueueIds(i));
-      Placement placement = queue == null ? null : queue.place(enqueue, current, cannotWait);
+      Placement placement =
+          queue == null ? null : queue.place(enqueue, queue.beginTurn(hasLease), cannotWait);
       if (placement != null && placed == null) {
         placed = enqueue.toBuilder().clearTtlMs();
         for (int before = 0; before < i; before++) {
@@ -384,14 +388,11 @@ final class Decisions {
   }
 
   private Operation decideRelease(
-      FrontendSession frontend,
-      Operation operation,
-      Predicate<Unacked> meant,
-      @Nullable CatalogProof current) {
+      FrontendSession frontend, Operation operation, Predicate<Unacked> meant, boolean hasLease) {
     QueueLeader queue = queues.find(released(operation).getQueueId());
     return queue == null
         ? withPositions(operation, List.of(), List.of())
-        : queue.releases().decide(frontend, operation, meant, current);
+        : queue.releases().decide(frontend, operation, meant, queue.beginTurn(hasLease));
   }
 
   /** An ack or a requeue with its valid positions only, and the times of their retries. */

@@ -44,8 +44,7 @@ final class Deduplication {
   }
 
   /** Null for a message without a {@link #key}. */
-  @Nullable KeyRule rule(MessageKeys keys, CatalogProof current) {
-    QueueSettings settings = queue.settings(current);
+  @Nullable KeyRule rule(MessageKeys keys, QueueSettings settings) {
     MessageKeys.Key key = key(keys, settings);
     if (key == null) {
       return null;
@@ -143,7 +142,7 @@ final class Deduplication {
    *
    * @return when to call it again, in milliseconds since 1970; {@code Long.MAX_VALUE} for never
    */
-  long forget() {
+  long forget(Turn turn) {
     DeduplicationKeys keys = storedKeys();
     if (keys == null || isForgetting) {
       return Long.MAX_VALUE;
@@ -151,16 +150,15 @@ final class Deduplication {
     long end = keys.nextEndMs();
     long dueMs = end == Long.MAX_VALUE ? end : end + FORGET_AFTER_MS;
     long now = queue.clusterTimeMs();
-    boolean isOutdated =
-        isBehind(keys, cached(queue.settings())) || !deletedSources(keys).isEmpty();
-    CatalogProof current = isOutdated ? queue.currentCatalog() : null;
-    if (dueMs > now && current == null) {
+    KeySettings present = cached(turn.settings());
+    boolean isOutdated = isBehind(keys, present) || !deletedSources(keys).isEmpty();
+    boolean catchesUp = isOutdated && turn.requireLease();
+    if (dueMs > now && !catchesUp) {
       return dueMs;
     }
     ForgetKeys.Builder forget =
         ForgetKeys.newBuilder().setUpToMs(now).setWindowSize(KeyHeaders.MAX_KEYS);
-    if (current != null) {
-      KeySettings present = cached(queue.settings(current));
+    if (catchesUp) {
       forget.setWindowSize(capacity(present));
       forget.addAllDeletedExchanges(deletedSources(keys));
       if (keys.isBehind(present) || forget.getDeletedExchangesCount() > 0) {

@@ -7,7 +7,6 @@ import io.quorate.message.v1.Delivery;
 import io.quorate.raftqueue.api.MemoryBudget;
 import io.quorate.raftqueue.api.MessageEvent;
 import io.quorate.raftqueue.api.MessageSize;
-import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.PendingGet;
@@ -55,9 +54,6 @@ final class Deliverer {
 
   private boolean areGetsWatched;
   private int steps;
-
-  /** What becomes of the messages that this turn sends without acks; null until one is sent. */
-  private FifoReleases.@Nullable AckFate ackFate;
 
   Deliverer(FifoLeader queue) {
     this.queue = queue;
@@ -123,7 +119,7 @@ final class Deliverer {
    * pause or a shortage of memory may hold it back.
    */
   boolean owesDelivery() {
-    return !queue.isSetAside()
+    return queue.admits(Act.MAINTAIN)
         && claims.stream().allMatch(DeliveryRoom.Claim::isPaid)
         && (loading
             || firstGet() != null
@@ -143,8 +139,8 @@ final class Deliverer {
    * True if a consumer or a get still waits for a message that is ready. A shortage can last, so it
    * counts in {@link #heldBack} instead.
    */
-  boolean deliverReady(QueueState state, int maxSteps) {
-    boolean isAwaited = deliverWhilePossible(state, maxSteps);
+  boolean deliverReady(QueueState state, int maxSteps, Turn turn) {
+    boolean isAwaited = deliverWhilePossible(state, maxSteps, turn);
     if (claims.isEmpty()) {
       return isAwaited;
     }
@@ -156,13 +152,11 @@ final class Deliverer {
     return (isAwaited && !metShortage) || awaitsGrant();
   }
 
-  private boolean deliverWhilePossible(QueueState state, int maxSteps) {
+  private boolean deliverWhilePossible(QueueState state, int maxSteps, Turn turn) {
     steps = 0;
     metShortage = false;
-    ackFate = null;
     Dispatch dispatch = queue.dispatch();
     QueueMessages messages = state.messages();
-    QueueSettings settings = queue.settings();
     while (dispatch.anyCanReceive(queue) || firstGet() != null) {
       long position = dispatch.first(queue, messages);
       if (position == MessageGroups.PAUSED) {
@@ -180,15 +174,14 @@ final class Deliverer {
         return true;
       }
       steps++;
-      if (queue.rules.isUnfit(messages, position, settings)) {
-        CatalogProof current = queue.currentCatalog();
-        if (current == null || queue.states.hasTooManyLeaving()) {
+      Removals.Reason unfit = queue.rules.whyUnfit(messages, position, turn);
+      if (unfit != null) {
+        if (!turn.requireLease() || queue.states.hasTooManyLeaving()) {
           return true;
         }
-        if (queue.rules.dropIfUnfit(messages, position, current)) {
-          queue.progress++;
-          continue;
-        }
+        queue.rules.drop(messages, List.of(position), unfit, turn);
+        queue.progress++;
+        continue;
       }
       QueuedMessage message = messages.get(position);
       if (message == null) {
@@ -198,7 +191,7 @@ final class Deliverer {
         }
         return true;
       }
-      if (!deliver(dispatch, state, withFeedback(state, message))) {
+      if (!deliver(dispatch, state, withFeedback(state, message), turn)) {
         return true; // until the watermark is raised, or the catalog or a node has answered
       }
       queue.context.state().store().readAhead(messages, position);
@@ -217,7 +210,7 @@ final class Deliverer {
   }
 
   /** False if the message has to wait for the watermark, the catalog or room. */
-  private boolean deliver(Dispatch dispatch, QueueState state, QueuedMessage message) {
+  private boolean deliver(Dispatch dispatch, QueueState state, QueuedMessage message, Turn turn) {
     long position = message.position();
     long size = MessageStore.payload(message.message());
     // A consumer would have had the message before the get came.
@@ -228,7 +221,7 @@ final class Deliverer {
       if (consumer == null) {
         return false;
       }
-      if (!mayDeliver(state, position, consumer.autoAck())) {
+      if (!mayDeliver(state, position, consumer.autoAck(), turn)) {
         if (consumer
             .autoAck()) { // rare messages wait each time, and would skip every other consumer
           queue.consumers().keepTurn(consumer);
@@ -242,7 +235,7 @@ final class Deliverer {
       consumer.credit--;
       consumer.inFlightBytes += MessageSize.payload(message.message());
     } else {
-      if (!mayDeliver(state, position, get.autoAck())
+      if (!mayDeliver(state, position, get.autoAck(), turn)
           || !takeRoom(get.frontend().room, size, true)) {
         return false;
       }
@@ -261,25 +254,19 @@ final class Deliverer {
     dispatch.onDelivered(queue);
     queue.progress++;
     if (autoAck) { // sent when the ack is applied, which cannot wait for room any more
-      queue.releases().autoAck(position, Objects.requireNonNull(ackFate));
+      queue.context.append(
+          null,
+          queue.removals.decide(Removals.Reason.ACKED, Removals.BROKER, List.of(position), turn));
     } else {
       send(message, consumer, get);
     }
     return true;
   }
 
-  private boolean mayDeliver(QueueState state, long position, boolean isAutoAck) {
-    if (!isAutoAck) {
-      return queue.watermark.admits(state, position);
-    }
-    if (ackFate == null) {
-      CatalogProof current = queue.currentCatalog();
-      if (current == null && !queue.leaders.catalog.isOverdue()) {
-        return false;
-      }
-      ackFate = queue.releases().fateOfAcks(current);
-    }
-    return true;
+  private boolean mayDeliver(QueueState state, long position, boolean isAutoAck, Turn turn) {
+    return isAutoAck
+        ? turn.requireLease() || queue.leaders.catalog.isOverdue()
+        : queue.watermark.admits(state, position);
   }
 
   /** The ack of a message was applied. */
@@ -487,7 +474,7 @@ final class Deliverer {
     endClaims(claim -> true);
     gets.forEach(Deliverer::refuse);
     gets.clear();
-    for (Unacked message : queue.states.unacked().all()) {
+    for (Unacked message : queue.states.unacked().all().toList()) {
       PendingGet get = message.get();
       if (get != null && message.autoAcked() != null) {
         refuse(get);
@@ -504,10 +491,7 @@ final class Deliverer {
    */
   void countUndelivered() {
     int waiting =
-        (int)
-            queue.states.unacked().all().stream()
-                .filter(message -> message.autoAcked() != null)
-                .count();
+        (int) queue.states.unacked().all().filter(message -> message.autoAcked() != null).count();
     if (waiting > 0) {
       queue.context.onUndelivered(waiting);
     }

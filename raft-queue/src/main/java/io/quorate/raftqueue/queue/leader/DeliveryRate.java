@@ -73,7 +73,7 @@ final class DeliveryRate implements Dispatch {
                 isWaiting = false;
                 queue.touch();
               },
-              Math.min(QueueRules.MAX_DELAY_MS, TimeUnit.NANOSECONDS.toMillis(waitNanos - 1) + 1));
+              Math.min(Timer.MAX_DELAY_MS, TimeUnit.NANOSECONDS.toMillis(waitNanos - 1) + 1));
     }
   }
 

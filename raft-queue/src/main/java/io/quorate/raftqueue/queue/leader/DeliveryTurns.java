@@ -104,7 +104,7 @@ final class DeliveryTurns {
   }
 
   private int deliver(ScheduledQueue queue, int maxSteps) {
-    if (queue.isDeleted() || !queues.knows(queue.id()) || queues.moving.isHalted(queue.id())) {
+    if (queue.isDeleted() || !queues.knows(queue.id())) {
       return 0;
     }
     FailedDecisions failures = context.failedDecisions();

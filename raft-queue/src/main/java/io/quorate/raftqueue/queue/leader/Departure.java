@@ -176,8 +176,7 @@ final class Departure {
     return !context.state().holds().hasAnyOf(id)
             && !isGivenUp()
             && queues.get(id) instanceof FifoLeader queue
-            && !queue.isSetAside()
-            && !queue.deletion().isClosed()
+            && queue.admits(Act.SEAL)
             && !queues.moving.awaitsConsumers(id)
         ? queue
         : null;

@@ -159,7 +159,7 @@ final class DoomedTwins {
   /** Whether the removal of a message is yet to be proposed, and so comes after the copy. */
   private boolean stays(long position) {
     return switch (queue.states.of(position)) {
-      case READY -> !queue.purging;
+      case READY -> !queue.isIn(Phase.PURGING);
       case UNACKED -> !queue.states.unacked().mayBeAcked(position);
       case DELAYED, LEAVING, HELD, LETTER, GONE -> false;
     };

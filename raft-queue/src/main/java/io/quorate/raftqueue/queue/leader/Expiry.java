@@ -97,16 +97,17 @@ final class Expiry {
     return Math.max(proposedBelow, state == null ? 0 : state.ttlEndedBelow());
   }
 
-  /** Ends the timers of a time to live that is gone, so that a later one does not revive them. */
-  void followSettings() {
-    if (lastAging < 0
-        || queue.settings().messageTtl() != QueueSettings.UNLIMITED
-        || lastAging < endedBelow()
-        || queue.definition() == null) {
-      return;
-    }
-    CatalogProof current = queue.currentCatalog();
-    if (current != null && queue.settings(current).messageTtl() == QueueSettings.UNLIMITED) {
+  /** Whether messages still have the timers of a time to live that these settings lack. */
+  boolean hasTimersOfFormerTtl(QueueSettings settings) {
+    return lastAging >= 0
+        && settings.messageTtl() == QueueSettings.UNLIMITED
+        && lastAging >= endedBelow()
+        && queue.definition() != null;
+  }
+
+  /** Ends those timers, so that a later time to live does not revive them. */
+  void endFormerTtl(Turn turn) {
+    if (hasTimersOfFormerTtl(turn.settings()) && turn.requireLease()) {
       proposedBelow = lastAging + 1;
       queue.propose(EndTtl.newBuilder().setBelowPosition(proposedBelow));
     }

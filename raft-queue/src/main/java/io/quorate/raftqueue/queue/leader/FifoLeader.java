@@ -18,13 +18,14 @@ import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A classic or quorum queue at its leader: connects its parts, and tells them of applied
  * operations. {@link MessageStates} has the state of each message, {@link FifoRequests} and {@link
- * FifoReleases} decide, {@link QueueRules} has the features, and {@link Deliverer} sends ready
- * messages.
+ * FifoReleases} decide, {@link Removals} removes, {@link QueueRules} has the features, and {@link
+ * Deliverer} sends ready messages.
  */
 final class FifoLeader extends ScheduledQueue
     implements QueueLeader, QueueContext, MessageStates.Source {
@@ -39,6 +40,7 @@ final class FifoLeader extends ScheduledQueue
   final QueueRules rules;
   private final PromisedRoom promised;
   final DeadLetters deadLetters;
+  final Removals removals = new Removals(this);
   final Withdrawals withdrawals = new Withdrawals(this);
   private final QueueConsumers consumers = new QueueConsumers();
   private final QueueDeletion deletion;
@@ -46,12 +48,6 @@ final class FifoLeader extends ScheduledQueue
   private final FifoSubscriptions subscriptions;
   private final QueueStatistics statistics;
   private final DeliveryRate rate;
-
-  /**
-   * Whether a purge is in the log and not applied. Meanwhile nothing is delivered: if the purge is
-   * lost with this leader, later messages must not have overtaken those that it was to remove.
-   */
-  boolean purging;
 
   /** Whether {@link StuckQueues} knows it. */
   boolean isWatched;
@@ -214,8 +210,7 @@ final class FifoLeader extends ScheduledQueue
   public boolean isIdle() {
     return !touched
         && !awaitsCatalog()
-        && !purging
-        && !withdrawals.stopsDeliveries()
+        && admits(Act.REST)
         && consumers.isEmpty()
         && states.unacked().notReady() == 0
         && rules.length.proposed() == 0
@@ -279,16 +274,15 @@ final class FifoLeader extends ScheduledQueue
   }
 
   @Override
-  public @Nullable Placement place(
-      Enqueue enqueue, @Nullable CatalogProof current, boolean cannotWait) {
-    Placement placement = rules.place(enqueue, current, cannotWait);
+  public @Nullable Placement place(Enqueue enqueue, Turn turn, boolean cannotWait) {
+    Placement placement = rules.place(enqueue, turn, cannotWait);
     promised.onPlaced(enqueue);
     return placement;
   }
 
   @Override
-  public boolean hasTwinInDoubt(Enqueue enqueue, CatalogProof current) {
-    return rules.hasTwinInDoubt(enqueue.getKeys(), current);
+  public boolean hasTwinInDoubt(Enqueue enqueue, Turn turn) {
+    return rules.hasTwinInDoubt(enqueue.getKeys(), turn);
   }
 
   @Override
@@ -317,9 +311,8 @@ final class FifoLeader extends ScheduledQueue
   }
 
   @Override
-  public boolean hasExpired(CatalogProof current) {
-    QueueSettings settings = settings(current);
-    return !isRemnant() && rules.lease.hasEnded(settings);
+  public boolean hasExpired(Turn turn) {
+    return rules.lease.hasEnded(turn.settings());
   }
 
   // ---- deliver
@@ -335,18 +328,17 @@ final class FifoLeader extends ScheduledQueue
     boolean waitsForLease = touched && context.isWaking() && anyCanReceive();
     // A request must not see messages that are gone after one round trip.
     boolean waitsForCatalog = awaitsCatalog() && !leaders.catalog.isOverdue();
-    return !purging
-        && !withdrawals.anyProposed()
-        && !waitsForCatalog
-        && !waitsForLease
-        && !deliverer.waitsForWatermark();
+    return !waitsForCatalog && !waitsForLease && !deliverer.waitsForWatermark();
   }
 
   @Override
   int deliver(int maxSteps) {
     rules.lease.follow(settings());
-    if (isRemnant() && !isSetAside()) {
+    Phase phase = phase(Act.DELIVER);
+    if (phase == Phase.REMNANT) {
       windUp();
+    }
+    if (phase != Phase.OPEN) {
       return 0;
     }
     QueueState state = state();
@@ -354,21 +346,19 @@ final class FifoLeader extends ScheduledQueue
       deliverer.replyEmpty();
       return 0;
     }
-    if (isSetAside() || !hasSettings()) {
+    if (!hasSettings()) {
       return 0;
     }
-    if (deletion.isPending() || purging || withdrawals.stopsDeliveries()) {
-      return 0; // the operation in the log names the ready messages
-    }
-    int released = rules.releaseDelayed(state, maxSteps);
+    Turn turn = beginTurn();
+    int released = rules.releaseDelayed(state, maxSteps, turn);
     progress += released;
     if (states.isReleasing()) { // messages that are due together are delivered in their order
       touch();
       return released;
     }
     rules.beforeDelivery(state.messages());
-    rules.afterDelivery(state.messages(), deliverer.deliverReady(state, maxSteps));
-    deadLetters.forward(state.messages());
+    rules.afterDelivery(state.messages(), deliverer.deliverReady(state, maxSteps, turn), turn);
+    deadLetters.forward(state.messages(), turn);
     return released + deliverer.steps();
   }
 
@@ -379,12 +369,14 @@ final class FifoLeader extends ScheduledQueue
     QueueMessages messages = stored();
     if (messages == null || messages.count() == 0) {
       deletion.closeRemnant();
-    } else if (!purging && !withdrawals.stopsDeliveries()) {
-      if (messages.count() > letterCount() + states.unacked().heldCount()) {
-        FifoRequests.purgeRemnant(this, messages);
-      }
-      deadLetters.forward(messages);
+      return;
     }
+    Turn turn = beginTurn();
+    if (messages.count() > letterCount() + states.unacked().heldCount()) {
+      context.append(
+          null, removals.decide(Removals.Reason.PURGED, Removals.BROKER, List.of(), turn));
+    }
+    deadLetters.forward(messages, turn);
   }
 
   // ---- react
@@ -419,8 +411,9 @@ final class FifoLeader extends ScheduledQueue
   /** A client has acked a message, or the leader has for a consumer without acks. */
   @Override
   public void onAcked(QueueState state, long position) {
+    boolean isWithdrawn = withdrawals.onApplied(position);
     Unacked message = onRemoved(position);
-    if (message != null || !withdrawals.onApplied(position)) {
+    if (!isWithdrawn) {
       statistics.onAcked(state, position);
     }
     if (message != null) {
@@ -428,7 +421,7 @@ final class FifoLeader extends ScheduledQueue
     }
     watermark.onRemoved(position);
     dispatch().onAcked(this);
-    if (isRemnant()) {
+    if (isIn(Phase.REMNANT)) {
       touch(); // a transaction may have held its last message
     }
   }
@@ -504,8 +497,8 @@ final class FifoLeader extends ScheduledQueue
 
   @Override
   public void onLetterLeaving(QueueState state, long position) {
-    states.onLetterReleased(position);
     withdrawals.onApplied(position);
+    states.onLetterReleased(position);
     deadLetters.onLeaving(state.messages(), position);
   }
 
@@ -517,7 +510,7 @@ final class FifoLeader extends ScheduledQueue
   @Override
   public void onPurged(QueueState state, long purged) {
     QueueMessages messages = state.messages();
-    purging = false;
+    removals.onPurged();
     states.onPurged(messages);
     watermark.onPurged(messages);
     deadLetters.list(messages);

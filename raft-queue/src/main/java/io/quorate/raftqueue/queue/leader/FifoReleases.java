@@ -1,7 +1,6 @@
 package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.log.v1.DeliveredMessages;
-import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.Operation;
 import io.quorate.message.v1.Feedback;
 import io.quorate.raftqueue.api.Broker;
@@ -9,30 +8,19 @@ import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.Holds;
 import io.quorate.raftqueue.queue.QueueState;
-import io.quorate.raftqueue.queue.Removal;
+import io.quorate.raftqueue.queue.leader.Removals.ByAck;
+import io.quorate.raftqueue.queue.leader.Removals.Reason;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /** Decides the acks, rejections and requeues of one queue. */
 final class FifoReleases implements QueueLeader.Releases {
 
-  /**
-   * What becomes of acked messages.
-   *
-   * @param keeping the operation, without positions, that keeps them as letters until the history
-   *     has them or turns out not to exist; null if they are removed
-   */
-  record AckFate(@Nullable Drop keeping) {
-    static final AckFate REMOVED = new AckFate(null);
-  }
-
-  private static final Feedback UNCOUNTED = Feedback.newBuilder().setIsUncounted(true).build();
+  static final Feedback UNCOUNTED = Feedback.newBuilder().setIsUncounted(true).build();
 
   private final FifoLeader queue;
 
@@ -42,62 +30,53 @@ final class FifoReleases implements QueueLeader.Releases {
 
   @Override
   public Operation decide(
-      FrontendSession frontend,
-      Operation operation,
-      Predicate<Unacked> meant,
-      @Nullable CatalogProof current) {
+      FrontendSession frontend, Operation operation, Predicate<Unacked> meant, Turn turn) {
     DeliveredMessages messages = Decisions.released(operation);
     QueueState state = queue.state();
     if (state != null
         && Holds.isWithdrawal(messages)
         && queue.withdrawals.hasAll(messages.getPositionsList())) {
       queue.withdrawals.propose(state.messages(), messages.getPositionsList());
-      return operation;
+      return queue.removals.decide(
+          Reason.WITHDRAWN, new ByAck(operation), messages.getPositionsList(), turn);
     }
     List<Long> valid =
         queue.states.unacked().decideRelease(frontend, messages, meant, operation.hasRequeue());
-    if (operation.hasAck() && state != null && state.keys() != null) {
+    if (operation.hasRequeue()) {
+      return decideRequeue(operation, valid);
+    }
+    if (state != null && state.keys() != null) {
       queue.states.unacked().onAcking(valid);
     }
-    if (operation.hasAck() && messages.getRejected()) {
-      CatalogProof proof = Objects.requireNonNull(current);
-      Drop.Builder drop =
-          queue.deadLetters.drop(Removal.REJECTED, valid, queue.settings(proof), proof);
-      if (drop.getDeadLetter()) {
-        drop.setFeedback(messages.hasFeedback() ? messages.getFeedback() : Broker.FAILED);
-        return operation.toBuilder().setDrop(drop).build();
-      }
+    if (!messages.getRejected()) {
+      queue.statistics().onAckedByClient(valid.size());
     }
-    boolean isUncounted =
-        !messages.getRejected()
-            && !messages.getFeedback().getFailed()
-            && !valid.isEmpty()
-            && (messages.getFeedback().getIsUncounted() || isWithBridge(valid.get(0)));
-    if (operation.hasRequeue() && !isUncounted && !messages.getFeedback().getIsByNode()) {
+    Reason reason = messages.getRejected() ? Reason.REJECTED : Reason.ACKED;
+    return queue.removals.decide(reason, new ByAck(operation), valid, turn);
+  }
+
+  private Operation decideRequeue(Operation operation, List<Long> valid) {
+    DeliveredMessages messages = operation.getRequeue();
+    if (isUncounted(messages, valid)) {
+      return operation.toBuilder().setRequeue(uncounted(messages, valid)).build();
+    }
+    if (!messages.getFeedback().getIsByNode()) {
       valid.forEach(queue.states.unacked()::onGivenBack);
     }
-    if (operation.hasAck() && !messages.getRejected()) {
-      queue.statistics().onAckedByClient(valid.size());
-      Drop keeping = fateOfAcks(current).keeping();
-      if (keeping != null) {
-        Drop.Builder drop = keeping.toBuilder().addAllPositions(valid);
-        return operation.toBuilder()
-            .setDrop(isUncounted ? drop.setFeedback(UNCOUNTED) : drop)
-            .build();
-      }
-    }
-    if (isUncounted) { // also an ack: its transaction may be held here, and then not commit
-      DeliveredMessages.Builder marked =
-          messages.toBuilder().clearPositions().addAllPositions(valid).setFeedback(UNCOUNTED);
-      return operation.hasAck()
-          ? operation.toBuilder().setAck(marked).build()
-          : operation.toBuilder().setRequeue(marked).build();
-    }
-    List<Long> retries =
-        operation.hasAck()
-            ? List.of()
-            : queue.rules.delays.retryTimes(valid, messages.getFeedback().getDelayMs());
+    List<Long> retries = queue.rules.delays.retryTimes(valid, messages.getFeedback().getDelayMs());
     return Decisions.withPositions(operation, valid, retries);
+  }
+
+  /** Whether these deliveries do not count against the delivery limit if their messages return. */
+  boolean isUncounted(DeliveredMessages messages, List<Long> valid) {
+    return !messages.getRejected()
+        && !messages.getFeedback().getFailed()
+        && !valid.isEmpty()
+        && (messages.getFeedback().getIsUncounted() || isWithBridge(valid.get(0)));
+  }
+
+  static DeliveredMessages.Builder uncounted(DeliveredMessages messages, List<Long> valid) {
+    return messages.toBuilder().clearPositions().addAllPositions(valid).setFeedback(UNCOUNTED);
   }
 
   /** A bridge's delivery counts only if the bridge reports a failure. */
@@ -110,29 +89,6 @@ final class FifoReleases implements QueueLeader.Releases {
   static boolean frees(DeliveredMessages ack, QueueSettings settings) {
     return Holds.isWithdrawal(ack)
         || (ack.getRejected() ? settings.deadLetterExchange() : settings.historyStream()) == null;
-  }
-
-  /** An old catalog may lack the policy that names a history, so then acked messages are kept. */
-  AckFate fateOfAcks(@Nullable CatalogProof current) {
-    String stream = current == null ? null : queue.settings(current).historyStream();
-    boolean mayHaveHistory = current == null || stream != null;
-    return mayHaveHistory
-        ? new AckFate(queue.deadLetters.toHistory(stream).build())
-        : AckFate.REMOVED;
-  }
-
-  /** The leader itself acks a message for a consumer that sends no acks. */
-  void autoAck(long position, AckFate fate) {
-    Drop keeping = fate.keeping();
-    queue.context.append(
-        keeping != null
-            ? Operation.newBuilder().setDrop(keeping.toBuilder().addPositions(position))
-            : Operation.newBuilder()
-                .setAck(
-                    DeliveredMessages.newBuilder()
-                        .setQueueId(queue.id())
-                        .addPositions(position)
-                        .setCause(DeliveredMessages.Cause.NO_ACK)));
   }
 
   @Override
@@ -155,7 +111,7 @@ final class FifoReleases implements QueueLeader.Releases {
   @Override
   public void end(List<Long> positions) {
     QueueState state = queue.state();
-    if (state != null && queue.withdrawals.anyProposed()) {
+    if (state != null) {
       positions.forEach(position -> queue.withdrawals.undo(state, position));
     }
     requeue(

@@ -7,12 +7,11 @@ import io.quorate.link.v1.Request;
 import io.quorate.link.v1.Room;
 import io.quorate.link.v1.StatsReply;
 import io.quorate.log.v1.Operation;
-import io.quorate.log.v1.Purge;
 import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.PendingGet;
-import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.List;
 
 /** Answers the requests that are about one classic or quorum queue. */
 final class FifoRequests {
@@ -146,22 +145,18 @@ final class FifoRequests {
 
   /** False if the request has to wait: the session has its result when the purge is applied. */
   private static boolean purge(FifoLeader queue, FrontendSession frontend, Request request) {
-    if (queue.purging) {
-      return false;
-    }
     QueueState state = queue.state();
     if (state == null || state.messages().count() == 0) {
       frontend.reply(Reply.newBuilder().setId(request.getId()).setPurged(0));
       return true;
     }
     Operation purge =
-        Operation.newBuilder()
-            .setPurge(
-                purgeOf(queue, state.messages())
-                    .addAllExceptPositions(queue.states.unacked().positions().toList())
-                    .setRequest(frontend.idInLog(request)))
-            .build();
-    if (purge.getSerializedSize() > queue.context.bounds().operationBytes()) {
+        queue.removals.decide(
+            Removals.Reason.PURGED,
+            new Removals.ByRequest(frontend, request),
+            List.of(),
+            queue.beginTurn(false));
+    if (!queue.removals.fits(purge)) {
       frontend.refuse(
           request.getId(),
           Reason.PRECONDITION_FAILED,
@@ -169,21 +164,7 @@ final class FifoRequests {
               .formatted(queue.states.unacked().count()));
       return true;
     }
-    queue.purging = true;
     queue.context.append(null, purge);
     return false;
-  }
-
-  /** Removes the messages of a deleted queue, also the unacknowledged ones. */
-  static void purgeRemnant(FifoLeader queue, QueueMessages messages) {
-    queue.purging = true;
-    queue.context.append(Operation.newBuilder().setPurge(purgeOf(queue, messages)));
-  }
-
-  private static Purge.Builder purgeOf(FifoLeader queue, QueueMessages messages) {
-    return Purge.newBuilder()
-        .setQueueId(queue.id())
-        .setUpToPosition(messages.nextPosition() - 1)
-        .setKeepsLetters(true);
   }
 }

@@ -25,7 +25,8 @@ final class FifoSubscriptions implements QueueLeader.Subscriptions {
   @Override
   public void handOver(Consumer consumer, ConsumerState state) {
     FrontendSession frontend = consumer.frontend();
-    if (consumer.isActive() && (queue.isSetAside() || queue.consumers().exclude(consumer))) {
+    if (consumer.isActive()
+        && (!queue.admits(Act.HAND_OVER) || queue.consumers().exclude(consumer))) {
       consumer.cancelled = true;
       frontend.consumerEnded(consumer.id());
     }
@@ -65,7 +66,10 @@ final class FifoSubscriptions implements QueueLeader.Subscriptions {
     Unacked current = queue.states.unacked().get(position);
     boolean free =
         current == null || current.consumer().frontend().node() == consumer.frontend().node();
-    if (state == null || queue.isSetAside() || !queue.states.canHandOver(position) || !free) {
+    if (state == null
+        || !queue.admits(Act.HAND_OVER)
+        || !queue.states.canHandOver(position)
+        || !free) {
       return null;
     }
     if (current != null && current.consumer() == consumer) {

@@ -12,11 +12,9 @@ import io.quorate.raftqueue.queue.storage.QueuedMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -32,13 +30,51 @@ import org.jspecify.annotations.Nullable;
  */
 abstract class Forwarder {
 
-  /**
-   * @param bytes of body and properties
-   * @param sinceNanos when it was dropped, or when this leader began
-   */
-  private record Letter(long position, long bytes, long sinceNanos, boolean wasParked) {}
+  private enum State {
+    WAITING,
+    /** Its targets have not answered. */
+    SENT,
+    /** Its targets have answered, and its removal is in the log. */
+    SETTLED,
+    /** It waits for its next attempt. */
+    FAILED,
+    /** Its parking is in the log. */
+    PARKING,
+    /** It is not listed, or no longer. */
+    UNLISTED
+  }
 
-  private record Flight(long bytes, long sentNanos) {}
+  private static final class Letter {
+    /** The value of its column: number and reason. */
+    final long key;
+
+    final long position;
+
+    /** Of body and properties. */
+    final long bytes;
+
+    /** When it was dropped, or when this leader began. */
+    final long sinceNanos;
+
+    final boolean wasParked;
+    State state = State.UNLISTED;
+    long sentNanos;
+
+    /** Whether no queue has wanted it at its last attempt. */
+    boolean isUnwanted;
+
+    Letter(QueueMessages messages, long position, long sinceNanos, boolean wasParked) {
+      this.key = messages.value(Column.DEAD_LETTER, position);
+      this.position = position;
+      this.bytes = messages.payload(position);
+      this.sinceNanos = sinceNanos;
+      this.wasParked = wasParked;
+    }
+
+    boolean isInFlight() {
+      return state == State.SENT || state == State.SETTLED;
+    }
+  }
 
   private record Awaited(long number, Runnable task) {}
 
@@ -58,33 +94,21 @@ abstract class Forwarder {
   final LeaderContext context;
   private final ParkedLetters parked;
 
-  /**
-   * Those with the lowest numbers that are not parked, by the value of their column: number and
-   * reason.
-   */
+  /** Those with the lowest numbers that are not parked, by their keys. */
   private final TreeMap<Long, Letter> listed = new TreeMap<>();
 
   /** Finds the letters that are not listed yet. Their numbers take the place of times. */
   private final DueMessages later = new DueMessages(Column.DEAD_LETTER);
 
-  /** The keys of {@link #listed} by position. */
-  private final Map<Long, Long> keys = new HashMap<>();
-
-  /** Each listed one is in one of these maps too, unless it is about to be parked. */
+  // Indexes of the listed ones, which only the method change keeps.
+  private final Map<Long, Letter> byPosition = new HashMap<>();
   private final TreeMap<Long, Letter> waiting = new TreeMap<>();
-
-  private final Map<Long, Flight> inFlight = new HashMap<>();
   private final TreeMap<Long, Letter> failed = new TreeMap<>();
 
-  /** The keys of the failed ones that no queue has. */
-  private final Set<Long> unwanted = new HashSet<>();
+  /** False only if no listed letter is unwanted. */
+  private boolean mayHaveUnwanted;
 
-  /** The keys of those whose parking is in the log. */
-  private final Set<Long> parking = new HashSet<>();
-
-  /** The keys of those in flight whose targets have answered: their removal is in the log. */
-  private final Set<Long> settled = new HashSet<>();
-
+  private int inFlight;
   private long bytesInFlight;
 
   private long lastRetried;
@@ -139,9 +163,8 @@ abstract class Forwarder {
 
   /** Since how long a letter is with its targets; -1 if it is not. */
   long nanosInFlight(long position) {
-    Long key = keys.get(position);
-    Flight flight = key == null ? null : inFlight.get(key);
-    return flight == null ? -1 : context.nanoTime() - flight.sentNanos();
+    Letter letter = byPosition.get(position);
+    return letter == null || !letter.isInFlight() ? -1 : context.nanoTime() - letter.sentNanos;
   }
 
   /** Letters in the queue. */
@@ -156,7 +179,7 @@ abstract class Forwarder {
 
   /** Since when the first one has waited at this leader; now if there is none. */
   long oldestNanos() {
-    return listed.isEmpty() ? context.nanoTime() : listed.firstEntry().getValue().sinceNanos();
+    return listed.isEmpty() ? context.nanoTime() : listed.firstEntry().getValue().sinceNanos;
   }
 
   /** Counts the letters again, and lists the first ones; at the beginning and after a purge. */
@@ -164,7 +187,7 @@ abstract class Forwarder {
     count = 0;
     bytes = 0;
     parked.add(-parked.count());
-    List.copyOf(keys.keySet()).stream().filter(at -> !messages.has(at)).forEach(this::unlist);
+    List.copyOf(byPosition.keySet()).stream().filter(at -> !messages.has(at)).forEach(this::unlist);
     for (long chunk : messages.chunksWith(Column.DEAD_LETTER)) {
       messages.forEachValue(
           chunk,
@@ -186,7 +209,7 @@ abstract class Forwarder {
     while (waiting.isEmpty() && unlisted() > 0 && later.next() != Long.MAX_VALUE) {
       long upTo = DeadLetter.advance(later.next(), MAX_WAITING);
       for (long position :
-          later.take(messages, upTo, at -> !keys.containsKey(at), Integer.MAX_VALUE)) {
+          later.take(messages, upTo, at -> !byPosition.containsKey(at), Integer.MAX_VALUE)) {
         if (!DeadLetter.isParked(messages.value(Column.DEAD_LETTER, position))) {
           listOne(messages, position, false);
         }
@@ -221,12 +244,38 @@ abstract class Forwarder {
   }
 
   private void listOne(QueueMessages messages, long position, boolean wasParked) {
-    long key = messages.value(Column.DEAD_LETTER, position);
-    Letter letter =
-        new Letter(position, messages.payload(position), context.burstNanos(), wasParked);
-    listed.put(key, letter);
-    keys.put(position, key);
-    waiting.put(key, letter);
+    change(new Letter(messages, position, context.burstNanos(), wasParked), State.WAITING);
+  }
+
+  /** Keeps the indexes through a transition. */
+  private void change(Letter letter, State next) {
+    index(letter, false);
+    letter.state = next;
+    index(letter, true);
+  }
+
+  private void index(Letter letter, boolean isEntering) {
+    switch (letter.state) {
+      case WAITING -> index(waiting, letter.key, letter, isEntering);
+      case FAILED -> index(failed, letter.key, letter, isEntering);
+      case UNLISTED -> {
+        index(listed, letter.key, letter, !isEntering);
+        index(byPosition, letter.position, letter, !isEntering);
+      }
+      case SENT, SETTLED -> {
+        inFlight += isEntering ? 1 : -1;
+        setBytesInFlight(bytesInFlight + (isEntering ? letter.bytes : -letter.bytes));
+      }
+      case PARKING -> {}
+    }
+  }
+
+  private static void index(Map<Long, Letter> map, long key, Letter letter, boolean isAdded) {
+    if (isAdded) {
+      map.put(key, letter);
+    } else {
+      map.remove(key);
+    }
   }
 
   /** A letter is about to be removed. */
@@ -253,22 +302,11 @@ abstract class Forwarder {
   }
 
   private void unlist(long position) {
-    Long key = keys.remove(position);
-    if (key != null) {
-      listed.remove(key);
-      endFlight(key);
-      settled.remove(key);
-      waiting.remove(key);
-      failed.remove(key);
-      unwanted.remove(key);
-      parking.remove(key);
+    Letter letter = byPosition.get(position);
+    if (letter != null) {
+      change(letter, State.UNLISTED);
     }
     queue.touch();
-  }
-
-  private void endFlight(long key) {
-    Flight flight = inFlight.remove(key);
-    setBytesInFlight(bytesInFlight - (flight == null ? 0 : flight.bytes()));
   }
 
   private void setBytesInFlight(long now) {
@@ -283,7 +321,7 @@ abstract class Forwarder {
 
   /** Whether no letter is about to leave the queue. */
   boolean isIdle() {
-    return waiting.isEmpty() && inFlight.isEmpty() && unlisted() == 0;
+    return waiting.isEmpty() && inFlight == 0 && unlisted() == 0;
   }
 
   /**
@@ -297,7 +335,7 @@ abstract class Forwarder {
     int windows = waiting.isEmpty() ? 1 : windows();
     Map.Entry<Long, Letter> next;
     while (!loading
-        && inFlight.size() < windows * MAX_IN_FLIGHT
+        && inFlight < windows * MAX_IN_FLIGHT
         && bytesInFlight < windows * MAX_BYTES_IN_FLIGHT
         && (next = firstWaiting(messages)) != null
         && maySend(!failed.isEmpty())) {
@@ -307,30 +345,28 @@ abstract class Forwarder {
       }
       long key = next.getKey();
       Letter letter = next.getValue();
-      if (isWithdrawn(letter.position())) {
-        waiting.remove(key);
-        keep(key, letter);
+      if (isWithdrawn(letter.position)) {
+        keep(letter);
         continue;
       }
-      QueuedMessage message = messages.get(letter.position());
+      QueuedMessage message = messages.get(letter.position);
       if (message == null) {
         loading = true;
-        queue.load(messages, letter.position(), () -> loading = false);
+        queue.load(messages, letter.position, () -> loading = false);
         return;
       }
-      waiting.remove(key);
-      unwanted.remove(key);
-      inFlight.put(key, new Flight(letter.bytes(), context.burstNanos()));
-      setBytesInFlight(bytesInFlight + letter.bytes());
+      letter.isUnwanted = false;
+      letter.sentNanos = context.burstNanos();
+      change(letter, State.SENT);
       QueueState state = Objects.requireNonNull(queue.state());
       DeadLetter forwarded =
           new DeadLetter(
               queue.id(),
               DeadLetter.number(key),
               DeadLetter.number(listed.firstKey()),
-              state.letterReason(letter.position()),
-              state.withFeedback(letter.position(), message.message()),
-              state.routeOfLetter(letter.position()));
+              state.letterReason(letter.position),
+              state.withFeedback(letter.position, message.message()),
+              state.routeOfLetter(letter.position));
       sender.accept(forwarded, fate -> onForwarded(key, fate));
     }
   }
@@ -348,19 +384,21 @@ abstract class Forwarder {
   }
 
   private void parkUnwanted() {
-    if (unwanted.isEmpty()) {
+    if (!mayHaveUnwanted) {
       return;
     }
+    mayHaveUnwanted = false;
     List<Long> positions = new ArrayList<>();
-    for (long key : unwanted) {
-      Letter letter = failed.containsKey(key) ? failed.remove(key) : waiting.remove(key);
-      if (letter != null) {
-        parking.add(key);
-        positions.add(letter.position());
+    for (Letter letter : listed.values()) {
+      if (letter.isUnwanted) {
+        letter.isUnwanted = false;
+        change(letter, State.PARKING);
+        positions.add(letter.position);
       }
     }
-    unwanted.clear();
-    parked.park(positions);
+    if (!positions.isEmpty()) {
+      parked.park(positions);
+    }
   }
 
   /** Runs a task when their targets have all letters up to a number. */
@@ -390,11 +428,11 @@ abstract class Forwarder {
   }
 
   private boolean isForwarded(long number) {
-    for (long key : listed.keySet()) {
-      if (DeadLetter.number(key) > number) {
+    for (Letter letter : listed.values()) {
+      if (DeadLetter.number(letter.key) > number) {
         return true;
       }
-      if (!settled.contains(key)) {
+      if (letter.state != State.SETTLED) {
         return false;
       }
     }
@@ -407,37 +445,37 @@ abstract class Forwarder {
       return; // deleted or purged, or the leadership has ended
     }
     switch (fate) {
-      case TAKEN -> settle(key, letter, Cause.FORWARDED);
-      case CYCLE -> settle(key, letter, Cause.CYCLE);
-      case UNROUTABLE -> settle(key, letter, Cause.UNROUTABLE);
-      case REFUSED -> settle(key, letter, Cause.REFUSED);
+      case TAKEN -> settle(letter, Cause.FORWARDED);
+      case CYCLE -> settle(letter, Cause.CYCLE);
+      case UNROUTABLE -> settle(letter, Cause.UNROUTABLE);
+      case REFUSED -> settle(letter, Cause.REFUSED);
       case UNWANTED -> {
-        unwanted.add(key);
-        keep(key, letter);
+        letter.isUnwanted = true;
+        mayHaveUnwanted = true;
+        keep(letter);
       }
-      case UNSETTLED -> keep(key, letter);
+      case UNSETTLED -> keep(letter);
     }
   }
 
-  private void settle(long key, Letter letter, Cause cause) {
-    settled.add(key);
+  private void settle(Letter letter, Cause cause) {
+    letter.state = State.SETTLED; // it stays in flight
     runAwaited();
     context.append(
         Operation.newBuilder()
             .setAck(
                 DeliveredMessages.newBuilder()
                     .setQueueId(queue.id())
-                    .addPositions(letter.position())
+                    .addPositions(letter.position)
                     .setCause(cause)));
     // What has failed may succeed now.
-    retryBytes = Math.min(MAX_BYTES_IN_FLIGHT, retryBytes + letter.bytes());
+    retryBytes = Math.min(MAX_BYTES_IN_FLIGHT, retryBytes + letter.bytes);
     retry(1);
-    isResumeDue |= letter.wasParked();
+    isResumeDue |= letter.wasParked;
   }
 
-  private void keep(long key, Letter letter) {
-    endFlight(key);
-    failed.put(key, letter);
+  private void keep(Letter letter) {
+    change(letter, State.FAILED);
     queue.touch();
     scheduleRetry();
   }
@@ -467,8 +505,10 @@ abstract class Forwarder {
 
   /** Retries have the lowest numbers, so without a pause they would keep out all later letters. */
   private boolean isBusyRetrying() {
+    Letter retried = listed.get(lastRetried);
     return (loading || bytesInFlight >= MAX_BYTES_IN_FLIGHT)
-        && (waiting.containsKey(lastRetried) || inFlight.containsKey(lastRetried));
+        && retried != null
+        && (retried.state == State.WAITING || retried.isInFlight());
   }
 
   /** Some of the failed ones are waiting again, each in turn. */
@@ -477,9 +517,8 @@ abstract class Forwarder {
       Map.Entry<Long, Letter> higher = failed.higherEntry(lastRetried);
       Map.Entry<Long, Letter> next = higher == null ? failed.firstEntry() : higher;
       lastRetried = next.getKey();
-      retryBytes -= next.getValue().bytes();
-      failed.remove(lastRetried);
-      waiting.put(lastRetried, next.getValue());
+      retryBytes -= next.getValue().bytes;
+      change(next.getValue(), State.WAITING);
       queue.touch();
     }
   }

@@ -96,7 +96,7 @@ public interface LeaderContext {
    *
    * @param done called later on the leader's thread; not called when the node stops
    */
-  void forward(DeadLetter letter, CatalogProof current, Consumer<DeadLetter.Fate> done);
+  void forward(DeadLetter letter, Consumer<DeadLetter.Fate> done);
 
   /**
    * Whether the target of a dead letter would dead-letter it back to its source, directly or

@@ -110,16 +110,15 @@ final class LengthLimit {
     shrinkSpared(queue.settings());
     spared += messages;
     sparedBytes += bytes;
-    if (!awaitsLimit) { // also without a limit: this node may have missed its policy
-      awaitsLimit = true;
-      queue.withCurrentCatalog(this::learnLimit);
-    }
+    awaitsLimit = true; // also without a limit: this node may have missed its policy
   }
 
-  private void learnLimit(CatalogProof current) {
-    awaitsLimit = false;
-    sparedUnder = queue.settings(current);
-    shrinkSpared(sparedUnder);
+  /** Notes the limit under which messages were spared. */
+  void learnLimit(Turn turn) {
+    if (awaitsLimit && turn.requireLease()) {
+      awaitsLimit = false;
+      sparedUnder = turn.settings();
+    }
   }
 
   /** A ready message goes to a consumer. Returned messages are the first to go. */

@@ -4,8 +4,6 @@ import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
-import java.util.HashSet;
-import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
@@ -31,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * A decision from another state throws before anything is sent or proposed, and a new leadership
  * rebuilds the states. The {@code on…} methods follow the log, which cannot be refused.
  *
- * <p>The state is not stored: it follows from the lists and columns that a message is in. So a
- * ready or delayed message takes no memory here.
+ * <p>Only a message in flight has a record, in {@link UnackedMessages}. Any other state follows
+ * from the columns of the message, so a backlog takes no memory here.
  */
 final class MessageStates implements MessageView {
 
@@ -65,9 +63,6 @@ final class MessageStates implements MessageView {
 
   private final Source source;
 
-  /** Letters that an operator is taking. They count as letters until they are gone. */
-  private Set<Long> withdrawnLetters = Set.of();
-
   private final ReadyMessages ready = new ReadyMessages();
   private final DelayedMessages delayed = new DelayedMessages();
   private final UnackedMessages unacked = new UnackedMessages(this::leaveGroup);
@@ -95,14 +90,16 @@ final class MessageStates implements MessageView {
 
   /** Of a message that is stored. */
   private State of(QueueMessages messages, long position) {
-    if (unacked.has(position)) {
-      if (unacked.isHeld(position)) {
-        return State.HELD;
-      }
-      return unacked.isLeaving(position) ? State.LEAVING : State.UNACKED;
+    UnackedMessages.State inFlight = unacked.stateOf(position);
+    if (inFlight != null) {
+      return switch (inFlight) {
+        case DELIVERED -> State.UNACKED;
+        case LEAVING, TAKEN_LETTER -> State.LEAVING;
+        case HELD -> State.HELD;
+      };
     }
     if (source.letterCount() > 0 && messages.isDeadLetter(position)) {
-      return withdrawnLetters.contains(position) ? State.LEAVING : State.LETTER;
+      return State.LETTER;
     }
     return delayed.isDelayed(messages, position) ? State.DELAYED : State.READY;
   }
@@ -167,22 +164,21 @@ final class MessageStates implements MessageView {
   void withdraw(QueueMessages messages, long position) {
     require(canWithdraw(position), "withdraw", position);
     if (messages.isDeadLetter(position)) {
-      withdrawLetter(position);
-      return;
+      unacked.takeLetter(position);
+    } else {
+      delayed.onHandedOver(messages, position);
+      leave(messages, position);
     }
-    delayed.onHandedOver(messages, position);
-    leave(messages, position);
+    unacked.setWithdrawing(position, true);
   }
 
-  private void withdrawLetter(long position) {
-    if (withdrawnLetters.isEmpty()) {
-      withdrawnLetters = new HashSet<>(); // most queues never need one
-    }
-    withdrawnLetters.add(position);
+  /** A withdrawal is applied, or has no effect. Returns whether the message had one. */
+  boolean endWithdrawal(long position) {
+    return unacked.setWithdrawing(position, false);
   }
 
   boolean isWithdrawnLetter(long position) {
-    return !withdrawnLetters.isEmpty() && withdrawnLetters.contains(position);
+    return unacked.isIn(UnackedMessages.State.TAKEN_LETTER, position);
   }
 
   private void leave(QueueMessages messages, long position) {
@@ -234,8 +230,8 @@ final class MessageStates implements MessageView {
 
   /** A letter is about to be removed, or its withdrawal had no effect. */
   void onLetterReleased(long position) {
-    if (!withdrawnLetters.isEmpty()) {
-      withdrawnLetters.remove(position);
+    if (isWithdrawnLetter(position)) {
+      unacked.remove(position);
     }
   }
 
@@ -247,7 +243,7 @@ final class MessageStates implements MessageView {
 
   void onHeld(QueueMessages messages, long position) {
     if (messages.isDeadLetter(position)) {
-      withdrawLetter(position);
+      unacked.takeLetter(position);
       return;
     }
     delayed.onHandedOver(messages, position);

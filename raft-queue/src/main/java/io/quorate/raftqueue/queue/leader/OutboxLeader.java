@@ -34,7 +34,7 @@ final class OutboxLeader extends ScheduledQueue {
   @Override
   int deliver(int maxSteps) {
     QueueState state = state();
-    if (state != null && !isSetAside()) {
+    if (state != null && admits(Act.MAINTAIN)) {
       operations.forward(state.messages(), this::send);
     }
     return 0;

@@ -36,14 +36,14 @@ final class OwedLetters implements QueueLeader.Debt {
   }
 
   @Override
-  public boolean isPaid(CatalogProof current) {
+  public boolean isPaid(Turn turn) {
     QueueState state = queue.state();
     if (state == null) {
       return true;
     }
     if (lastOwed < 0) {
       made = queue.deadLetters.departed() + queue.deadLetters.count();
-      lastOwed = areDropsApplied(current) ? state.lastLetter() : -1;
+      lastOwed = areDropsApplied(turn) ? state.lastLetter() : -1;
     }
     return lastOwed >= 0 && queue.deadLetters.hasForwardedAllUpTo(lastOwed);
   }
@@ -61,10 +61,9 @@ final class OwedLetters implements QueueLeader.Debt {
   }
 
   /** A drop in the log makes a letter also if the policy has gone since. */
-  private boolean areDropsApplied(CatalogProof current) {
+  private boolean areDropsApplied(Turn turn) {
     if (dropping == null) {
-      if (queue.settings(current).deadLetterExchange() != null
-          && queue.rules.nextExpiryMs() <= dueMs) {
+      if (turn.settings().deadLetterExchange() != null && queue.rules.nextExpiryMs() <= dueMs) {
         queue.touch();
         return false;
       }

@@ -28,20 +28,14 @@ interface QueueContext {
   /** Null if the queue is deleted. */
   @Nullable QueueDefinition definition();
 
-  /** They may be out of date, so they must not remove anything. */
+  /** They may be out of date, so only those of a {@link Turn} may remove anything. */
   QueueSettings settings();
 
-  /** The user's present rules. */
-  QueueSettings settings(CatalogProof current);
+  /** For a decision in a timer. */
+  Turn beginTurn();
 
   /** This node's timeout for consumers that get none from the settings; 0 without one. */
   long defaultConsumerTimeoutMs();
-
-  /** Null while the catalog may be old; the queue is touched when that may have changed. */
-  @Nullable CatalogProof currentCatalog();
-
-  /** Runs a task now or when the catalog is current, unless the queue is deleted by then. */
-  void withCurrentCatalog(java.util.function.Consumer<CatalogProof> task);
 
   /** Whether a consumer that is not handed over yet may have a message. */
   boolean anyMayBeUnacked();

@@ -36,6 +36,11 @@ public interface QueueDefinitions {
    */
   boolean isCurrent();
 
+  /** As {@link #isCurrent}, but it does not cause the lease to be renewed. */
+  default boolean holdsLease() {
+    return isCurrent();
+  }
+
   /**
    * Runs a task on any thread when this copy is current; never while the catalog has no majority.
    */

@@ -91,15 +91,14 @@ final class QueueDeletion {
     }
   }
 
-  /** Whether it is being decided. Meanwhile the queue accepts no consumer and delivers nothing. */
-  boolean isPending() {
+  /** See {@link Phase#CLOSING}. */
+  boolean isClosing() {
     return closing;
   }
 
-  /** Whether none of its operations is in the log and not applied. */
+  /** Whether no deletion is due, and the log has no creation or consumer that is not applied. */
   boolean isIdle() {
-    return !closing
-        && due.isEmpty()
+    return due.isEmpty()
         && (queue.state() != null || !creationProposed)
         && (proposed == Proposed.NONE || (proposed == Proposed.HAD_NONE && !hadConsumer()));
   }
@@ -109,15 +108,10 @@ final class QueueDeletion {
     return due.containsKey(Occasion.REQUESTED);
   }
 
-  boolean isClosed() {
-    QueueState state = queue.state();
-    return state != null && state.closed();
-  }
-
   /** False for a queue that is set aside: its messages wait for the operator. */
   private boolean hadConsumer() {
     QueueState state = queue.state();
-    return state != null && state.hadConsumer() && !queue.isSetAside();
+    return state != null && state.hadConsumer() && queue.admits(Act.MAINTAIN);
   }
 
   // ---- decide
@@ -141,11 +135,8 @@ final class QueueDeletion {
         && (queue.readyCount() > 0 || context.state().holds().isReserved(queue.id()))) {
       return refuse(frontend, request, "not empty");
     }
-    if (closing) {
-      return false;
-    }
-    CatalogProof current = queue.currentCatalog();
-    if (current == null) {
+    Turn turn = queue.beginTurn();
+    if (!turn.requireLease()) {
       if (leaders.catalog.isOverdue()) { // the later requests of the node must go on
         frontend.refuse(request.getId(), Reason.UNAVAILABLE, "the catalog has no majority");
       }
@@ -156,7 +147,7 @@ final class QueueDeletion {
     }
     QueueLeader.Debt debt = debtOf(Occasion.REQUESTED);
     // The letters of a paid debt are stored until their acks are applied.
-    boolean isPaid = debt.isPaid(current);
+    boolean isPaid = debt.isPaid(turn);
     boolean isTooFull = delete.getIfEmpty() && !queue.isEmpty();
     if ((!isPaid || isTooFull) && !debt.isStuck()) {
       isRequestWaiting = true;
@@ -167,10 +158,10 @@ final class QueueDeletion {
     if (isTooFull) {
       return refuse(frontend, request, "not empty");
     }
-    if (delete.getIfHadConsumer() && (!isPaid || owesLetters(current))) {
+    if (delete.getIfHadConsumer() && (!isPaid || owesLetters(turn))) {
       return refuse(frontend, request, "dead letters wait"); // closeIfAbandoned deletes the queue
     }
-    if (!delete.getIfEmpty() && !delete.getIfHadConsumer() && owesLetters(current)) {
+    if (!delete.getIfEmpty() && !delete.getIfHadConsumer() && owesLetters(turn)) {
       // The requesting node leaves a remnant if the reply has letters. Those in the log count too.
       StatsReply stats = queue.statistics().ofQueue();
       frontend.reply(
@@ -184,7 +175,6 @@ final class QueueDeletion {
       QueueState state = queue.state();
       long next = state == null ? 1 : state.nextPosition();
       close(
-          current,
           delete.hasUser() ? delete.getUser() : null,
           CloseQueue.newBuilder()
               .setIfNextPosition(delete.getIfEmpty() ? next : 0)
@@ -199,12 +189,12 @@ final class QueueDeletion {
    * Whether letters must outlive the queue, also those that came while its deletion waited. A queue
    * that is set aside forwards none.
    */
-  private boolean owesLetters(CatalogProof current) {
+  private boolean owesLetters(Turn turn) {
     QueueDefinition definition = definitions.find(queue.id());
     return definition != null
         && Remnant.isPossible(definition)
-        && !queue.isSetAside()
-        && !queue.debt().isPaid(current);
+        && queue.admits(Act.MAINTAIN)
+        && !queue.debt().isPaid(turn);
   }
 
   private boolean hasArguments(Map<String, String> wanted) {
@@ -225,9 +215,7 @@ final class QueueDeletion {
     return requester;
   }
 
-  /** Only a current catalog tells whether the queue has expired, and what it owes. */
-  @SuppressWarnings("UnusedVariable") // the parameter makes each caller get the proof
-  private void close(CatalogProof current, @Nullable String user, CloseQueue.Builder close) {
+  private void close(@Nullable String user, CloseQueue.Builder close) {
     requester = user;
     closing = true;
     createIfMissing();
@@ -236,14 +224,13 @@ final class QueueDeletion {
 
   /** Closes a queue that was not used for the time that its settings allow. */
   void closeIfExpired() {
-    closeWhenPaid(Occasion.EXPIRED, !queue.isSetAside());
+    closeWhenPaid(Occasion.EXPIRED, queue.admits(Act.EXPIRE));
   }
 
   /** A remnant is empty. */
   void closeRemnant() {
-    CatalogProof current = closing || isClosed() ? null : queue.currentCatalog();
-    if (current != null) {
-      close(current, null, CloseQueue.newBuilder());
+    if (queue.admits(Act.CLOSE) && queue.beginTurn().requireLease()) {
+      close(null, CloseQueue.newBuilder());
     }
   }
 
@@ -289,24 +276,28 @@ final class QueueDeletion {
   }
 
   private void closeWhenPaid(Occasion occasion, boolean isDue) {
-    if (!isDue || isClosed()) {
+    Phase phase = queue.phase(Act.CLOSE);
+    if (!isDue || phase == Phase.CLOSED) {
       due.remove(occasion);
       return;
     }
     QueueLeader.Debt debt = debtOf(occasion);
-    CatalogProof current = closing ? null : leaders.catalog.ask(new Review(this));
-    if (current != null && occasion == Occasion.EXPIRED && !queue.hasExpired(current)) {
-      due.remove(occasion);
-    } else if (current != null && debt.isPaid(current)) {
-      due.remove(occasion);
-      if (owesLetters(current)) {
-        debtOf(occasion);
-        reviewLater();
-      } else {
-        close(current, null, CloseQueue.newBuilder());
-      }
-    } else if (current != null || closing) {
+    Turn turn = queue.beginTurn();
+    if (phase != Phase.OPEN) {
       reviewLater();
+    } else if (!turn.hasLease()) { // only a current catalog tells what is due, and what is owed
+      leaders.catalog.await(new Review(this));
+    } else if (occasion == Occasion.EXPIRED
+        && !(queue.admits(Act.EXPIRE) && queue.hasExpired(turn))) {
+      due.remove(occasion);
+    } else if (!debt.isPaid(turn)) {
+      reviewLater();
+    } else if (owesLetters(turn)) {
+      due.put(occasion, queue.debt());
+      reviewLater();
+    } else {
+      due.remove(occasion);
+      close(null, CloseQueue.newBuilder());
     }
   }
 
@@ -406,7 +397,7 @@ final class QueueDeletion {
   boolean recordAttachedConsumers() {
     return !definitions.exists(queue.id())
         || !definitions.isAutoDelete(queue.id())
-        || isClosed()
+        || queue.isIn(Phase.CLOSED)
         || recordConsumer();
   }
 

@@ -34,13 +34,10 @@ interface QueueLeader extends QueueListener {
      * An ack or a requeue as the log has it.
      *
      * @param meant whether the operation can be about a delivery
-     * @param current null for a requeue, and for an ack that cannot wait for the catalog any longer
+     * @param turn without the lease for a requeue, and for an ack that cannot wait any longer
      */
     default Operation decide(
-        FrontendSession frontend,
-        Operation operation,
-        Predicate<Unacked> meant,
-        @Nullable CatalogProof current) {
+        FrontendSession frontend, Operation operation, Predicate<Unacked> meant, Turn turn) {
       return Decisions.withPositions(operation, List.of(), List.of());
     }
 
@@ -96,7 +93,7 @@ interface QueueLeader extends QueueListener {
     /** Pause after which a deletion that waits asks again. */
     long CHECK_MS = 200;
 
-    boolean isPaid(CatalogProof current);
+    boolean isPaid(Turn turn);
 
     /**
      * After {@link #isPaid}: whether it has stopped shrinking, so that a client should not wait.
@@ -124,8 +121,15 @@ interface QueueLeader extends QueueListener {
   /** The replicated state; null until the first message. */
   @Nullable QueueState state();
 
-  /** Whether it only keeps its messages: see {@link io.quorate.raftqueue.queue.Quarantines}. */
-  boolean isSetAside();
+  /** What keeps the queue from an act; {@link Phase#OPEN} if nothing does. */
+  Phase phase(Act act);
+
+  boolean admits(Act act);
+
+  /**
+   * For the work that a phase itself causes. Whether an act is possible is up to {@link #phase}.
+   */
+  boolean isIn(Phase phase);
 
   /** The queue may have something to deliver at the end of the burst. */
   void touch();
@@ -174,23 +178,23 @@ interface QueueLeader extends QueueListener {
   /** Its definition may have changed. */
   void readSettings();
 
-  /** See {@link io.quorate.raftqueue.api.Remnant}. */
-  boolean isRemnant();
+  /** See {@link ScheduledQueue#beginTurn()}. */
+  Turn beginTurn();
 
-  /** As {@link QueueContext#currentCatalog}. */
-  @Nullable CatalogProof currentCatalog();
+  /** See {@link ScheduledQueue#beginTurn(boolean)}. */
+  Turn beginTurn(boolean hasLease);
 
   /**
    * What becomes of a message in this queue; null if it is stored without a limit.
    *
-   * @param current without it no setting refuses the message or limits its life
+   * @param turn without the lease no setting refuses the message or limits its life
    * @param cannotWait whether it does not wait for the operations before it: they are parts of its
    *     transaction, or its node has waited too often
    */
-  @Nullable Placement place(Enqueue enqueue, @Nullable CatalogProof current, boolean cannotWait);
+  @Nullable Placement place(Enqueue enqueue, Turn turn, boolean cannotWait);
 
   /** Whether a message may be the duplicate of one that the queue is about to drop. */
-  default boolean hasTwinInDoubt(Enqueue enqueue, CatalogProof current) {
+  default boolean hasTwinInDoubt(Enqueue enqueue, Turn turn) {
     return false;
   }
 
@@ -217,11 +221,11 @@ interface QueueLeader extends QueueListener {
 
   /** What the queue owes now. */
   default Debt debt() {
-    return current -> true;
+    return turn -> true;
   }
 
   /** Whether it was not used for the time that its settings allow. */
-  default boolean hasExpired(CatalogProof current) {
+  default boolean hasExpired(Turn turn) {
     return false;
   }
 

@@ -37,7 +37,7 @@ final class QueueLeaders {
   private final Map<Long, QueueLeader> queues =
       new LinkedHashMap<>(); // so that a loop costs what is awake now
   private final Map<Long, OutboxLeader> outboxes = new HashMap<>();
-  final CatalogProof.Gate catalog;
+  final CatalogWaits catalog;
   final Peeks peeks;
   final MovingQueues moving = new MovingQueues();
   final StuckQueues stuck = new StuckQueues(moving);
@@ -80,7 +80,7 @@ final class QueueLeaders {
   QueueLeaders(LeaderContext context, LongPredicate isConsumerWaiting) {
     this.context = context;
     this.isConsumerWaiting = isConsumerWaiting;
-    this.catalog = new CatalogProof.Gate(context);
+    this.catalog = new CatalogWaits(context);
     this.peeks = new Peeks(context);
     this.costs = new CostMeter(context);
     this.turns = new DeliveryTurns(context, this);
@@ -181,6 +181,14 @@ final class QueueLeaders {
 
   @Nullable QueueLeader awake(long id) {
     return queues.get(id);
+  }
+
+  /** The phase of a queue that may have no leader. Only a move affects such a queue. */
+  Phase phase(long id, @Nullable QueueLeader leader, Act act) {
+    if (leader != null) {
+      return leader.phase(act);
+    }
+    return act.isDelayedBy(Phase.HALTED) && moving.isHalted(id) ? Phase.HALTED : Phase.OPEN;
   }
 
   /** Those that are awake. */

@@ -50,7 +50,7 @@ final class QueueLease {
       return;
     }
     long unusedMs = TimeUnit.NANOSECONDS.toMillis(queue.nanoTime() - lastUsedNanos);
-    long delay = Math.max(1, Math.min(QueueRules.MAX_DELAY_MS, expires - unusedMs));
+    long delay = Math.max(1, Math.min(Timer.MAX_DELAY_MS, expires - unusedMs));
     long check = queue.nanoTime() + TimeUnit.MILLISECONDS.toNanos(delay);
     if (!leaseScheduled || check - leaseCheckNanos < 0) { // it may expire sooner than before
       leaseScheduled = true;

@@ -2,7 +2,6 @@ package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.KeyRule;
-import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.MessageKeys;
@@ -10,13 +9,12 @@ import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.QueueState;
-import io.quorate.raftqueue.queue.Removal;
+import io.quorate.raftqueue.queue.leader.Removals.Reason;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,9 +26,6 @@ import org.jspecify.annotations.Nullable;
  * inline these calls, which are made for each message.
  */
 final class QueueRules {
-
-  /** Timers are checked again after this time at the latest. */
-  static final long MAX_DELAY_MS = TimeUnit.HOURS.toMillis(1);
 
   /** How often a queue looks at expired messages that it keeps during a shortage. */
   private static final long SHORTAGE_LOOK_MS = 1_000;
@@ -100,39 +95,41 @@ final class QueueRules {
   }
 
   /** See {@link QueueLeader#hasTwinInDoubt}. */
-  boolean hasTwinInDoubt(MessageKeys keys, CatalogProof current) {
-    QueueSettings settings = queue.settings(current);
+  boolean hasTwinInDoubt(MessageKeys keys, Turn turn) {
+    QueueSettings settings = turn.settings();
     MessageKeys.Key key = deduplication.key(keys, settings);
     if (key == null || !twins.hasTwin(new Displacement.Key(key.getHigh(), key.getLow()))) {
       return false;
     }
-    KeyRule rule = deduplication.rule(keys, current);
+    KeyRule rule = deduplication.rule(keys, settings);
     return rule != null && twins.isInDoubt(rule, settings);
   }
 
   /** See {@link QueueLeader#place}. */
-  @Nullable Placement place(Enqueue enqueue, @Nullable CatalogProof current, boolean cannotWait) {
+  @Nullable Placement place(Enqueue enqueue, Turn turn, boolean cannotWait) {
     long bytes = MessageStore.payload(enqueue.getMessage());
-    if (!enqueue.hasForwarder() && (queue.isSetAside() || queue.isRemnant())) {
+    if (!enqueue.hasForwarder() && !queue.admits(Act.PUBLISH)) {
       return Placement.newBuilder().setRefused(true).build();
     }
-    expiry.followSettings(); // a queue also takes messages while it has no turn to deliver
+    QueueSettings settings = turn.settings();
+    if (expiry.hasTimersOfFormerTtl(settings)) { // it also takes messages while it cannot deliver
+      expiry.endFormerTtl(queue.beginTurn());
+    }
     long cancelledKey = enqueue.getKeys().getCancelledKey();
     if (cancelledKey != 0) {
       return Placement.newBuilder().setCancellation(delays.beginCancellation(cancelledKey)).build();
     }
     KeyRule rule =
-        enqueue.hasKeys() && current != null
-            ? deduplication.rule(enqueue.getKeys(), current)
+        enqueue.hasKeys() && turn.hasLease()
+            ? deduplication.rule(enqueue.getKeys(), settings)
             : null;
-    QueueSettings settings = current == null ? queue.settings() : queue.settings(current);
     if (rule != null) {
       rule = twins.excuse(rule, settings, cannotWait);
     }
     // A full queue confirms a message that it has already. If the twin leaves first, it is stored.
     QueueState state = rule == null ? null : queue.state();
     boolean isKnown = rule != null && state != null && state.isDuplicate(rule);
-    Placement placement = place(enqueue, current, settings, bytes, rule, isKnown);
+    Placement placement = place(enqueue, turn, bytes, rule, isKnown);
     if (placement == null || !placement.getRefused()) {
       twins.onProposed(enqueue, placement, rule, settings);
     }
@@ -145,29 +142,25 @@ final class QueueRules {
   }
 
   private @Nullable Placement place(
-      Enqueue enqueue,
-      @Nullable CatalogProof current,
-      QueueSettings settings,
-      long bytes,
-      @Nullable KeyRule rule,
-      boolean isKnown) {
+      Enqueue enqueue, Turn turn, long bytes, @Nullable KeyRule rule, boolean isKnown) {
+    QueueSettings settings = turn.settings();
     if (enqueue.getNeedsRoom() && !enqueue.hasForwarder() && length.wouldDrop(settings, bytes)) {
       return Placement.newBuilder().setRefused(true).build();
     }
-    if (current != null
+    if (turn.hasLease()
         && !isKnown
         && !enqueue.hasForwarder()
         && !length.hasRoom(settings, 1, bytes, enqueue.getDelayMs() > 0)
         && !passesWaitingLetters(enqueue, settings, bytes)) {
       return enqueue.getIsKeptIfRefused()
           ? Placement.newBuilder().setRefused(true).build()
-          : queue.deadLetters.refusal(settings, current);
+          : queue.deadLetters.refusal(settings);
     }
     if (!isKnown && !keyLimit.admits(enqueue, rule, settings)) {
       return Placement.newBuilder().setRefused(true).build();
     }
     length.onProposed(bytes, enqueue.getDelayMs() > 0);
-    QueueSettings present = current == null ? QueueSettings.NONE : settings;
+    QueueSettings present = turn.hasLease() ? settings : QueueSettings.NONE;
     long ownTtl = Math.min(Expiry.ownTtl(enqueue), LastValues.ttl(present, enqueue));
     long ttl = Math.min(ownTtl, present.messageTtl());
     int priority = ReadyMessages.priority(settings, enqueue);
@@ -220,9 +213,9 @@ final class QueueRules {
   }
 
   /** Makes up to about so many messages ready whose delay has passed, and returns their number. */
-  int releaseDelayed(QueueState state, int max) {
+  int releaseDelayed(QueueState state, int max, Turn turn) {
     delays.continueCancellations(state);
-    retries.shorten(state.messages());
+    retries.shorten(state.messages(), turn);
     if (queue.states.nextReleaseMs() == Long.MAX_VALUE && !queue.states.isReleasing()) {
       return 0;
     }
@@ -263,9 +256,9 @@ final class QueueRules {
     expiry.onRetryDelayed(messages, position);
   }
 
-  /** Whether a message must not be delivered any more, by settings that may be out of date. */
-  boolean isUnfit(QueueMessages messages, long position, QueueSettings settings) {
-    return removalOf(messages, position, messages.deliveryCount(position), settings) != null;
+  /** Why a message must not be delivered any more; null if it may be. */
+  @Nullable Reason whyUnfit(QueueMessages messages, long position, Turn turn) {
+    return removalOf(messages, position, messages.deliveryCount(position), turn.settings());
   }
 
   /** Whether a message is unfit, or may be when it returns. Its drop may not be in the log yet. */
@@ -292,25 +285,15 @@ final class QueueRules {
             || expiry.isExpired(messages, position, 1, queue.settings());
   }
 
-  /** False if the present settings let the message stay. */
-  boolean dropIfUnfit(QueueMessages messages, long position, CatalogProof current) {
-    QueueSettings settings = queue.settings(current);
-    Removal removal = removalOf(messages, position, messages.deliveryCount(position), settings);
-    if (removal != null) {
-      drop(messages, List.of(position), removal, settings, current);
-    }
-    return removal != null;
-  }
-
-  private @Nullable Removal removalOf(
+  private @Nullable Reason removalOf(
       QueueMessages messages, long position, int deliveryCount, QueueSettings settings) {
     if (expiry.isExpired(messages, position, deliveryCount, settings)) {
-      return Removal.EXPIRED;
+      return Reason.EXPIRED;
     } else if (DeliveryLimit.isExceeded(deliveryCount, settings)) {
-      return Removal.DELIVERY_LIMIT;
+      return Reason.DELIVERY_LIMIT;
     }
     return settings.lastValue() && lastValues.isReplaced(messages, position)
-        ? Removal.REPLACED
+        ? Reason.REPLACED
         : null;
   }
 
@@ -319,13 +302,14 @@ final class QueueRules {
    *
    * @param waiting whether a consumer still waits for a message that is ready
    */
-  void afterDelivery(QueueMessages messages, boolean waiting) {
+  void afterDelivery(QueueMessages messages, boolean waiting, Turn turn) {
     long held = waiting ? 0 : queue.deliverer.heldBack();
     if (!waiting && held == 0) {
       expiry.endChances();
     }
-    expiry.followSettings();
-    QueueSettings known = queue.settings();
+    expiry.endFormerTtl(turn);
+    QueueSettings known = turn.settings();
+    length.learnLimit(turn);
     length.shrinkSpared(known);
     boolean keepsAll =
         waiting
@@ -335,33 +319,26 @@ final class QueueRules {
         lastValues.anyReplaced()
             || deliveryLimit.anyExceeded()
             || (!keepsAll && (expiry.anyDue() || length.isExceeded(known, held)));
-    CatalogProof current = isAnyDue ? queue.currentCatalog() : null;
-    if (current != null) {
-      dropDue(messages, keepsAll, held, current);
+    if (isAnyDue && turn.requireLease()) {
+      dropDue(messages, keepsAll, held, turn);
     }
     boolean isTouchedLater = queue.awaitsCatalog() || queue.states.hasTooManyLeaving();
     long expiryMs = isTouchedLater ? Long.MAX_VALUE : expiry.nextMs();
     if (held > 0 && expiryMs <= queue.clusterTimeMs()) {
       expiryMs = queue.clusterTimeMs() + SHORTAGE_LOOK_MS;
     }
-    wakeAt(Math.min(Math.min(expiryMs, queue.states.nextReleaseMs()), deduplication.forget()));
-    consumerTimeout.schedule();
+    wakeAt(Math.min(Math.min(expiryMs, queue.states.nextReleaseMs()), deduplication.forget(turn)));
+    consumerTimeout.schedule(turn);
   }
 
-  private void dropDue(QueueMessages messages, boolean keepsAll, long held, CatalogProof current) {
-    QueueSettings settings = queue.settings(current);
-    drop(messages, lastValues.takeReplaced(settings), Removal.REPLACED, settings, current);
-    drop(
-        messages,
-        deliveryLimit.takeExceeded(messages, settings),
-        Removal.DELIVERY_LIMIT,
-        settings,
-        current);
+  private void dropDue(QueueMessages messages, boolean keepsAll, long held, Turn turn) {
+    QueueSettings settings = turn.settings();
+    drop(messages, lastValues.takeReplaced(settings), Reason.REPLACED, turn);
+    drop(messages, deliveryLimit.takeExceeded(messages, settings), Reason.DELIVERY_LIMIT, turn);
     if (keepsAll) {
       return;
     }
-    drop(
-        messages, expiry.takeExpired(messages, settings, held), Removal.EXPIRED, settings, current);
+    drop(messages, expiry.takeExpired(messages, settings, held), Reason.EXPIRED, turn);
     List<Long> excess = new ArrayList<>();
     long oldest;
     while (excess.size() < MessageSize.MAX_POSITIONS // the rest when these are gone
@@ -370,33 +347,26 @@ final class QueueRules {
       queue.states.drop(messages, oldest);
       excess.add(oldest);
     }
-    proposeDrop(excess, Removal.OVER_LENGTH, settings, current);
+    proposeDrop(excess, Reason.OVER_LENGTH, turn);
   }
 
-  private void drop(
-      QueueMessages messages,
-      List<Long> positions,
-      Removal removal,
-      QueueSettings settings,
-      CatalogProof current) {
+  void drop(QueueMessages messages, List<Long> positions, Reason reason, Turn turn) {
     positions.forEach(position -> queue.states.drop(messages, position));
-    proposeDrop(positions, removal, settings, current);
+    proposeDrop(positions, reason, turn);
   }
 
-  private void proposeDrop(
-      List<Long> positions, Removal removal, QueueSettings settings, CatalogProof current) {
+  private void proposeDrop(List<Long> positions, Reason reason, Turn turn) {
     for (int from = 0; from < positions.size(); from += MessageSize.MAX_POSITIONS) {
       List<Long> some =
           positions.subList(from, Math.min(positions.size(), from + MessageSize.MAX_POSITIONS));
-      queue.context.append(
-          Operation.newBuilder().setDrop(queue.deadLetters.drop(removal, some, settings, current)));
+      queue.context.append(null, queue.removals.decide(reason, Removals.BROKER, some, turn));
     }
   }
 
   private void wakeAt(long next) {
     if (next != Long.MAX_VALUE && (timerAtMs == 0 || next < timerAtMs)) {
       timerAtMs = next;
-      long delay = Math.max(1, Math.min(MAX_DELAY_MS, next - queue.context.clusterTimeMs()));
+      long delay = Math.max(1, Math.min(Timer.MAX_DELAY_MS, next - queue.context.clusterTimeMs()));
       timer.cancel();
       timer =
           queue.schedule(

@@ -89,7 +89,7 @@ final class QueueUpkeep {
             return;
           }
           QueueLeader queue = queues.get(id);
-          if (queue.deletion().isClosed() && definitions.exists(id)) {
+          if (queue.isIn(Phase.CLOSED) && definitions.exists(id)) {
             onClosed.accept(id);
           }
           queue.readSettings();

@@ -103,10 +103,12 @@ final class RequestHandler {
       frontend.turnAway(request.getId());
       return true;
     }
-    if (queues.moving.isHalted(queueId)) {
+    Act act = Act.of(request);
+    Phase phase = queues.phase(queueId, known, act);
+    if (act.isDelayedBy(phase)) {
       return false;
     }
-    if (request.getKindCase() == Request.KindCase.CANCEL) {
+    if (act == Act.CANCEL) {
       if (known != null) {
         return known.deliverPending() && known.serve(frontend, request);
       }
@@ -117,11 +119,11 @@ final class RequestHandler {
     if (queueId > definitions.lastQueueId()) {
       return false; // a queue that this node's catalog does not know yet
     }
-    if (known != null && known.deletion().isClosed() && request.hasDelete()) {
+    if (known != null && phase == Phase.CLOSED && request.hasDelete()) {
       reply(frontend, request.getId(), known.statistics().ofQueue());
       return true;
     }
-    if ((known != null && known.deletion().isClosed()) || !definitions.exists(queueId)) {
+    if (phase == Phase.CLOSED || !definitions.exists(queueId)) {
       frontend.refuse(request.getId(), Reason.NOT_FOUND, FrontendSession.QUEUE_DELETED);
       return true;
     }
@@ -129,7 +131,7 @@ final class RequestHandler {
     if ((needsConsumers && !queues.isDelivering()) || (known != null && !known.deliverPending())) {
       return false;
     }
-    return run(frontend, request, known == null ? queues.get(queueId) : known);
+    return run(frontend, request, act, known == null ? queues.get(queueId) : known);
   }
 
   /** Of several queues; without their ids the sums of all. */
@@ -153,43 +155,38 @@ final class RequestHandler {
 
   private boolean letsOthersPass(long queueId) {
     QueueLeader queue = queues.awake(queueId);
-    return queues.moving.isHalted(queueId) || (queue != null && queue.deletion().isAwaitingDebt());
+    return queues.phase(queueId, queue, Act.CANCEL) == Phase.HALTED
+        || (queue != null && queue.deletion().isAwaitingDebt());
   }
 
   private static void reply(FrontendSession frontend, long requestId, StatsReply stats) {
     frontend.reply(Reply.newBuilder().setId(requestId).setStats(stats));
   }
 
-  private boolean run(FrontendSession frontend, Request request, QueueLeader queue) {
-    long id = request.getId();
-    if (queue.isSetAside()
-        && (request.hasConsume() || request.hasGet() || request.hasPurge() || request.hasRoom())) {
+  /** The queue has had its turn, which can have begun another phase. */
+  private boolean run(FrontendSession frontend, Request request, Act act, QueueLeader queue) {
+    queue.readSettings();
+    Phase phase = queue.phase(act);
+    if (act.isDelayedBy(phase)) {
+      return false;
+    } else if (phase == Phase.SET_ASIDE) {
       frontend.refuse(
-          id,
+          request.getId(),
           Reason.PRECONDITION_FAILED,
           "the queue is set aside because of a defect: see 'quorate cluster status'");
       return true;
-    }
-    queue.readSettings();
-    if (queue.isRemnant()
-        && (request.hasConsume()
-            || request.hasGet()
-            || request.hasRedeclare()
-            || request.hasRoom()
-            || request.hasDelete())) {
-      frontend.refuse(id, Reason.NOT_FOUND, FrontendSession.QUEUE_DELETED);
+    } else if (phase != Phase.OPEN) {
+      frontend.refuse(request.getId(), Reason.NOT_FOUND, FrontendSession.QUEUE_DELETED);
       return true;
     }
     QueueDeletion deletion = queue.deletion();
     return switch (request.getKindCase()) {
       case CONSUME ->
-          !deletion.isPending()
-              && (!definitions.isAutoDelete(queue.id())
+          (!definitions.isAutoDelete(queue.id())
                   || Consumer.isBridge(request.getConsume())
                   || deletion.recordConsumer())
               && queue.serve(frontend, request);
-      case REDECLARE ->
-          !deletion.isPending() && deletion.redeclare() && queue.serve(frontend, request);
+      case REDECLARE -> deletion.redeclare() && queue.serve(frontend, request);
       case DELETE -> deletion.serve(frontend, request);
       default -> queue.serve(frontend, request);
     };

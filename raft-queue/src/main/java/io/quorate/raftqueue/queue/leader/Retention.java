@@ -51,20 +51,19 @@ final class Retention {
   void check() {
     StreamState stream = leader.stream();
 
-    if (stream == null || isProposed || leader.isSetAside()) {
+    if (stream == null || isProposed || !leader.admits(Act.MAINTAIN)) {
       return;
     }
     long now = context.clusterTimeMs();
-    QueueSettings limits = leader.settings();
+    Turn turn = leader.beginTurn();
+    QueueSettings limits = turn.settings();
     StreamCut cut = StreamCut.keepingAll(stream);
     if (firstKept(stream, limits, now) > stream.firstOffset()
         || search.restAfter(surplus(stream, limits, now)) != null) {
-      CatalogProof current = leader.currentCatalog();
-      if (current == null) {
+      if (!turn.requireLease()) {
         return;
       }
-      limits = leader.settings(current);
-      cut = StreamCut.byLimits(leader, stream, search, current, now);
+      cut = StreamCut.byLimits(stream, search, turn, now);
     }
     List<Segment> segments = stream.segments();
 
@@ -164,7 +163,7 @@ final class Retention {
   }
 
   private void checkAfter(long wantedMs, long now) {
-    long delayMs = Math.max(MIN_INTERVAL_MS, Math.min(QueueRules.MAX_DELAY_MS, wantedMs));
+    long delayMs = Math.max(MIN_INTERVAL_MS, Math.min(Timer.MAX_DELAY_MS, wantedMs));
     long atMs = now + delayMs;
     if (atMs >= timerAtMs) {
       return;

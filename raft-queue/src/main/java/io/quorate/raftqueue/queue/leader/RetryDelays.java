@@ -40,17 +40,15 @@ final class RetryDelays {
     noticeSettings(messages);
   }
 
-  void shorten(QueueMessages messages) {
+  void shorten(QueueMessages messages, Turn turn) {
     noticeSettings(messages);
-    CatalogProof current = unchecked.isEmpty() ? null : queue.currentCatalog();
-    if (current == null) {
+    if (unchecked.isEmpty() || !turn.requireLease()) {
       return;
     }
-    QueueSettings settings = queue.settings(current);
     for (int left = MAX_CHUNKS; left > 0 && !unchecked.isEmpty(); left--) {
       long chunk = unchecked.first();
       unchecked.remove(chunk);
-      shorten(messages, chunk, settings);
+      shorten(messages, chunk, turn.settings());
     }
     if (!unchecked.isEmpty()) {
       queue.schedule(queue::touch, 1);

@@ -33,7 +33,7 @@ abstract class ScheduledQueue implements QueueListener {
   private CostMeter.@Nullable Account account;
 
   private boolean isUsed;
-  private boolean isRemnant;
+  private QueueRole role = QueueRole.ORDINARY;
   private QueueSettings settings = QueueSettings.NONE;
 
   // What the settings were read from; null before that.
@@ -54,8 +54,16 @@ abstract class ScheduledQueue implements QueueListener {
     return context.state().queue(id);
   }
 
-  public final boolean isSetAside() {
-    return context.state().quarantines().has(id);
+  public final Phase phase(Act act) {
+    return Phase.of(this, act);
+  }
+
+  public final boolean admits(Act act) {
+    return phase(act) == Phase.OPEN;
+  }
+
+  public final boolean isIn(Phase phase) {
+    return phase.holdsFor(this);
   }
 
   public final void touch() {
@@ -124,10 +132,19 @@ abstract class ScheduledQueue implements QueueListener {
     return settings;
   }
 
-  /** The news of changed arguments may still wait for the event loop, so it looks for itself. */
-  public final QueueSettings settings(CatalogProof current) {
-    readSettings();
-    return settings;
+  /** Looks whether this node has the catalog's lease, and then reads the settings. */
+  public final Turn beginTurn() {
+    return beginTurn(context.definitions().holdsLease());
+  }
+
+  /**
+   * For a decision that has just asked for the lease on behalf of several queues, or needs none.
+   */
+  public final Turn beginTurn(boolean hasLease) {
+    if (hasLease) {
+      readSettings(); // the news of changed arguments may still wait for the event loop
+    }
+    return new Turn(this, hasLease, hasLease ? settings : settings());
   }
 
   /** A deleted queue keeps its last settings. */
@@ -143,7 +160,7 @@ abstract class ScheduledQueue implements QueueListener {
       settings = read;
       settingsVersion = version;
       settingsSource = source;
-      isRemnant = source.role() == QueueRole.REMNANT;
+      role = source.role();
     }
   }
 
@@ -152,28 +169,25 @@ abstract class ScheduledQueue implements QueueListener {
     return settingsVersion != null || context.definitions().exists(id);
   }
 
-  public final @Nullable CatalogProof currentCatalog() {
-    return leaders.catalog.ask(new Touch(this));
+  /** Has the lease renewed, or touches the queue when this node has got it. */
+  final void onLeaseRequired(boolean hadLease) {
+    if (hadLease) {
+      context.definitions().isCurrent();
+    } else {
+      leaders.catalog.await(new Touch(this));
+    }
   }
 
-  /** Whether {@link #currentCatalog} was null, and the touch is still to come. */
+  /** Whether a turn lacked the lease that it required, and the touch is still to come. */
   final boolean awaitsCatalog() {
     return leaders.catalog.isWaiting(new Touch(this));
   }
 
-  public final void withCurrentCatalog(java.util.function.Consumer<CatalogProof> task) {
-    CatalogProof current = leaders.catalog.ask(() -> schedule(() -> withCurrentCatalog(task), 0));
-    if (current != null) {
-      task.accept(current);
-    }
-  }
-
-  /** Whether it is deleted, and only forwards its letters. */
-  public final boolean isRemnant() {
+  final QueueRole role() {
     if (settingsSource == null) {
       readSettings();
     }
-    return isRemnant;
+    return role;
   }
 
   /** See {@link QueueContext#defaultConsumerTimeoutMs}. */

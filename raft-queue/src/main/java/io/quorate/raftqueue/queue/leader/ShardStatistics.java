@@ -71,7 +71,7 @@ final class ShardStatistics {
       }
       QueueLeader queue =
           queues.isUnused(id) && !definitions.isStream(id) ? null : queues.inspect(id);
-      if (queue == null ? definitions.exists(id) : !queue.deletion().isClosed()) {
+      if (queue == null ? definitions.exists(id) : !queue.isIn(Phase.CLOSED)) {
         reply
             .addQueuesBuilder()
             .setQueueId(id)

@@ -5,7 +5,7 @@ import io.quorate.raftqueue.stream.Segment;
 import io.quorate.raftqueue.stream.StreamState;
 import org.jspecify.annotations.Nullable;
 
-/** Where a stream is to begin. A cut that removes records needs a {@link CatalogProof}. */
+/** Where a stream is to begin. A cut that removes records needs a {@link Turn} with the lease. */
 final class StreamCut {
   static final StreamCut NONE = new StreamCut(0, null);
 
@@ -21,9 +21,8 @@ final class StreamCut {
     return new StreamCut(stream.firstOffset(), null);
   }
 
-  static StreamCut byLimits(
-      StreamLeader leader, StreamState stream, SplitSearch search, CatalogProof current, long now) {
-    QueueSettings limits = leader.settings(current);
+  static StreamCut byLimits(StreamState stream, SplitSearch search, Turn turn, long now) {
+    QueueSettings limits = turn.settings();
     long first = Retention.firstKept(stream, limits, now);
     Segment rest =
         first > stream.firstOffset()

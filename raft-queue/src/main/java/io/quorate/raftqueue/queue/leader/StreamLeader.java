@@ -92,6 +92,7 @@ final class StreamLeader extends ScheduledQueue implements QueueLeader, QueueLea
   public boolean isIdle() {
     return !touched
         && !awaitsCatalog()
+        && admits(Act.REST)
         && !isWaiting
         && consumers.isEmpty()
         && ended.isEmpty()
@@ -120,9 +121,8 @@ final class StreamLeader extends ScheduledQueue implements QueueLeader, QueueLea
   }
 
   @Override
-  public @Nullable Placement place(
-      Enqueue enqueue, @Nullable CatalogProof current, boolean cannotWait) {
-    return isSetAside() && !enqueue.hasForwarder()
+  public @Nullable Placement place(Enqueue enqueue, Turn turn, boolean cannotWait) {
+    return !enqueue.hasForwarder() && !admits(Act.PUBLISH)
         ? Placement.newBuilder().setRefused(true).build()
         : null;
   }

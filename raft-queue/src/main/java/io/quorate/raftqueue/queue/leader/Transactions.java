@@ -54,7 +54,8 @@ final class Transactions {
       PartDecision decide) {
     boolean isCopy = operation.getSequence() <= frontend.proposedBefore; // apply skips it
     boolean isRefused =
-        isCopy || !operation.getHold().getReservedQueueIdsList().stream().allMatch(this::isOpen);
+        isCopy
+            || !operation.getHold().getReservedQueueIdsList().stream().allMatch(this::canReserve);
     List<Operation> parts = isRefused ? null : decideAll(frontend, parts(operation), meant, decide);
     Operation.Builder decided = operation.toBuilder();
     if (parts == null) {
@@ -110,12 +111,12 @@ final class Transactions {
   /** A message would leave its source for nowhere if its queue is being deleted. */
   private boolean hasTargets(Enqueue enqueue) {
     return !(enqueue.getNeedsRoom() || enqueue.getNeedsQueues())
-        || enqueue.getQueueIdsList().stream().allMatch(this::isOpen);
+        || enqueue.getQueueIdsList().stream().allMatch(this::canReserve);
   }
 
-  private boolean isOpen(long queueId) {
+  private boolean canReserve(long queueId) {
     QueueLeader queue = queues.find(queueId);
-    return queue != null && !queue.deletion().isPending() && !queue.deletion().isClosed();
+    return queue != null && queue.admits(Act.RESERVE);
   }
 
   private static boolean isRelease(Operation operation) {

@@ -4,11 +4,11 @@ import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.raftqueue.api.MessageSize;
 import io.quorate.raftqueue.queue.storage.QueuedMessage;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
@@ -16,7 +16,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The unacknowledged messages of one queue, by position. */
+/**
+ * One record for each message of a queue that is in flight: neither ready, nor delayed, nor an
+ * ordinary letter.
+ */
 final class UnackedMessages {
 
   /**
@@ -47,25 +50,62 @@ final class UnackedMessages {
   /** A {@code basic.get} that waits for its reply. */
   record PendingGet(FrontendSession frontend, long requestId, long consumer, boolean autoAck) {}
 
-  private final Map<Long, Unacked> messages = new HashMap<>();
+  /** Where a message is that is neither ready nor delayed. */
+  enum State {
+    /** A consumer has it. */
+    DELIVERED,
+    /** Its removal is in the log and not applied. */
+    LEAVING,
+    /** A transaction of another shard decides what becomes of it. */
+    HELD,
+    /** An operator is taking it, and it counts as a letter until it is gone. */
+    TAKEN_LETTER;
 
-  /** Positions whose requeue is in the log and not applied. */
-  private final Set<Long> requeuing = new HashSet<>();
+    boolean canBecome(State next) {
+      return (next == HELD && this != TAKEN_LETTER) || (next == this && this != LEAVING);
+    }
+  }
 
-  /** Those of {@link #requeuing} that were to be requeued once more. */
-  private final Set<Long> requeuedAgain = new HashSet<>();
+  /** What the log has for a message and has not applied. A transaction's ack has two of these. */
+  private enum Mark {
+    /** A requeue or a transaction takes it from its consumer, so nothing else may. */
+    RELEASING,
+    /** It was to be requeued once more meanwhile. */
+    RELEASED_AGAIN,
+    /** See {@link UnackedMessages#isGivenBack}. */
+    GIVEN_BACK,
+    /** It is acked. Only a queue that has keys notes that. */
+    ACKING,
+    /** An operator withdraws it. */
+    WITHDRAWING
+  }
 
-  /** See {@link #isGivenBack}. */
-  private Set<Long> givenBack = Set.of();
+  private static final class InFlight {
+    final State state;
+    final @Nullable Unacked delivery;
+    final long bytes;
 
-  /** The messages whose ack is in the log and not applied, or held, in a queue that has keys. */
-  private Set<Long> acking = Set.of();
+    /** A bit for each {@link Mark}. */
+    int marks;
 
-  /** Ready messages whose removal is in the log and not applied: their bytes by position. */
-  private final Map<Long, Long> leaving = new HashMap<>();
+    InFlight(State state, @Nullable Unacked delivery, long bytes) {
+      this.state = state;
+      this.delivery = delivery;
+      this.bytes = bytes;
+    }
 
-  /** Messages that a transaction of another shard holds; they are in {@link #leaving} too. */
-  private final Set<Long> held = new HashSet<>();
+    boolean has(Mark mark) {
+      return (marks & 1 << mark.ordinal()) != 0;
+    }
+  }
+
+  private static final Mark[] MARKS = Mark.values();
+
+  private final Map<Long, InFlight> messages = new HashMap<>();
+
+  // How many messages have each state and each mark.
+  private final int[] inState = new int[State.values().length];
+  private final int[] marked = new int[MARKS.length];
 
   private long bytes;
 
@@ -79,126 +119,107 @@ final class UnackedMessages {
     this.onReleased = onReleased;
   }
 
-  int count() {
-    return messages.size() + held.size();
-  }
+  // ---- transitions
 
-  /** Whether a message is not ready: it is with a consumer, or about to be removed. */
-  boolean has(long position) {
-    return messages.containsKey(position) || (!leaving.isEmpty() && leaving.containsKey(position));
-  }
-
-  /** A ready message is going to be dropped. */
-  void leave(long position, long messageBytes) {
-    if (leaving.put(position, messageBytes) == null) {
-      bytes += messageBytes;
+  /** Each transition passes here. Null ends the record. Returns the former one. */
+  private @Nullable InFlight change(long position, @Nullable InFlight next) {
+    InFlight before = next == null ? messages.remove(position) : messages.put(position, next);
+    if (before != null && next != null && !before.state.canBecome(next.state)) {
+      throw new IllegalStateException(
+          "the message at position %d is %s, and cannot become %s"
+              .formatted(position, before.state, next.state));
     }
-  }
-
-  /** A transaction of another shard takes a message from its consumer. */
-  void hold(long position, long messageBytes) {
-    take(position);
-    leave(position, messageBytes);
-    held.add(position);
-  }
-
-  /** Whether the removal of a message is in the log, or a transaction holds it. */
-  boolean isLeaving(long position) {
-    return leaving.containsKey(position);
-  }
-
-  boolean isHeld(long position) {
-    return !held.isEmpty() && held.contains(position);
-  }
-
-  /** Bytes of bodies and properties of the messages that are not ready. */
-  long bytes() {
-    return bytes;
-  }
-
-  /** How many messages of the queue are not ready. */
-  int notReady() {
-    return messages.size() + leaving.size();
-  }
-
-  /** The positions of the messages that are not ready. */
-  Stream<Long> allPositions() {
-    return Stream.concat(messages.keySet().stream(), leaving.keySet().stream());
-  }
-
-  @Nullable Unacked get(long position) {
-    return messages.get(position);
-  }
-
-  /** The positions of the messages that a consumer has, or a transaction of another shard. */
-  Stream<Long> positions() {
-    return Stream.concat(messages.keySet().stream(), held.stream());
-  }
-
-  Collection<Unacked> all() {
-    return messages.values();
-  }
-
-  void forEach(BiConsumer<Long, Unacked> action) {
-    messages.forEach(action);
-  }
-
-  void add(long position, Unacked message) {
-    Unacked before = messages.put(position, message);
     if (before != null) {
-      before.consumer().onReleased();
-      bytes -= before.bytes();
-      before.reserve(-1);
+      account(before, -1);
     }
-    bytes += message.bytes();
-    message.reserve(1);
-    message.consumer().frontend().unackedLimit.onAdded();
-    if (message.consumer().unacked++ == 0) {
-      message.consumer().idleSinceNanos = message.sinceNanos();
+    if (next != null) {
+      account(next, 1);
+    }
+    return before;
+  }
+
+  private void account(InFlight message, int sign) {
+    inState[message.state.ordinal()] += sign;
+    bytes += sign * message.bytes;
+    for (int i = 0; message.marks != 0 && i < MARKS.length; i++) {
+      marked[i] += message.has(MARKS[i]) ? sign : 0;
+    }
+    Unacked delivery = message.delivery;
+    if (delivery == null) {
+      return;
+    }
+    delivery.reserve(sign);
+    if (sign < 0) {
+      delivery.consumer().onReleased();
+      return;
+    }
+    delivery.consumer().frontend().unackedLimit.onAdded();
+    if (delivery.consumer().unacked++ == 0) {
+      delivery.consumer().idleSinceNanos = delivery.sinceNanos();
     }
   }
 
-  /** The message was acked, requeued or purged. */
+  /** A consumer gets a message, or takes it over together with what the log has for it. */
+  void add(long position, Unacked delivery) {
+    InFlight next = new InFlight(State.DELIVERED, delivery, delivery.bytes());
+    InFlight before = change(position, next);
+    for (int i = 0; before != null && i < MARKS.length; i++) {
+      mark(next, MARKS[i], before.has(MARKS[i]));
+    }
+  }
+
+  /** A ready or delayed message is going to be dropped. */
+  void leave(long position, long messageBytes) {
+    change(position, new InFlight(State.LEAVING, null, messageBytes));
+  }
+
+  /** A transaction of another shard takes a message. */
+  void hold(long position, long messageBytes) {
+    InFlight next = new InFlight(State.HELD, null, messageBytes);
+    InFlight before = change(position, next);
+    mark(next, Mark.GIVEN_BACK, before != null && before.has(Mark.GIVEN_BACK));
+  }
+
+  void takeLetter(long position) {
+    change(position, new InFlight(State.TAKEN_LETTER, null, 0));
+  }
+
+  /** The message was acked, requeued or purged. Returns its delivery if a consumer had it. */
   @Nullable Unacked remove(long position) {
-    forgetGivenBack(position);
-    boolean wasHeld = held.remove(position);
-    Unacked removed = take(position);
-    if (removed != null || wasHeld) {
+    InFlight removed = change(position, null);
+    if (removed != null && (removed.state == State.DELIVERED || removed.state == State.HELD)) {
       onReleased.accept(position);
     }
-    return removed;
+    return removed == null ? null : removed.delivery;
   }
 
   /** The queue is deleted. */
   void clear() {
-    List.copyOf(messages.keySet()).forEach(this::take);
+    positionsIn(State.DELIVERED).toList().forEach(position -> change(position, null));
   }
 
-  private @Nullable Unacked take(long position) {
-    forgetAcking(position);
-    if (!requeuing.isEmpty()) {
-      requeuing.remove(position);
-      requeuedAgain.remove(position);
+  // ---- marks
+
+  /** Returns whether that has changed anything. */
+  private boolean mark(@Nullable InFlight message, Mark mark, boolean isSet) {
+    if (message == null || message.has(mark) == isSet) {
+      return false;
     }
-    if (!leaving.isEmpty()) {
-      Long left = leaving.remove(position);
-      bytes -= left == null ? 0 : left;
-    }
-    Unacked removed = messages.remove(position);
-    if (removed != null) {
-      removed.consumer().onReleased();
-      bytes -= removed.bytes();
-      removed.reserve(-1);
-    }
-    return removed;
+    message.marks ^= 1 << mark.ordinal();
+    marked[mark.ordinal()] += isSet ? 1 : -1;
+    return true;
+  }
+
+  private boolean has(long position, Mark mark) {
+    InFlight message = marked[mark.ordinal()] == 0 ? null : messages.get(position);
+    return message != null && message.has(mark);
   }
 
   /** True the first time, until the message is removed: so it is not requeued twice. */
   boolean beginRequeue(long position) {
-    boolean begins = requeuing.add(position);
-    if (!begins) {
-      requeuedAgain.add(position);
-    }
+    InFlight message = messages.get(position);
+    boolean begins = mark(message, Mark.RELEASING, true);
+    mark(message, Mark.RELEASED_AGAIN, !begins);
     return begins;
   }
 
@@ -207,64 +228,139 @@ final class UnackedMessages {
    * {@link #beginRequeue} had refused.
    */
   boolean endRequeue(long position) {
-    forgetAcking(position);
-    requeuing.remove(position);
-    forgetGivenBack(position);
-    return requeuedAgain.remove(position);
+    InFlight message = messages.get(position);
+    mark(message, Mark.ACKING, false);
+    mark(message, Mark.RELEASING, false);
+    mark(message, Mark.GIVEN_BACK, false);
+    return mark(message, Mark.RELEASED_AGAIN, false);
+  }
+
+  boolean isRequeuing(long position) {
+    return has(position, Mark.RELEASING);
+  }
+
+  boolean anyRequeuing() {
+    return marked[Mark.RELEASING.ordinal()] > 0;
   }
 
   /** The consumer of a message has asked for a requeue that counts. A bridge is no client. */
   void onGivenBack(long position) {
-    Unacked message = messages.get(position);
-    if (message != null && !message.consumer().isBridge()) {
-      if (givenBack.isEmpty()) {
-        givenBack = new HashSet<>(); // most queues never need one
-      }
-      givenBack.add(position);
+    Unacked delivery = get(position);
+    if (delivery != null && !delivery.consumer().isBridge()) {
+      mark(messages.get(position), Mark.GIVEN_BACK, true);
     }
   }
 
   /** Whether a client has asked this leader for a requeue that is not applied yet. */
   boolean isGivenBack(long position) {
-    return !givenBack.isEmpty() && givenBack.contains(position);
+    return has(position, Mark.GIVEN_BACK);
   }
 
   int givenBackCount() {
-    return givenBack.size();
-  }
-
-  private void forgetGivenBack(long position) {
-    if (!givenBack.isEmpty()) {
-      givenBack.remove(position);
-    }
+    return marked[Mark.GIVEN_BACK.ordinal()];
   }
 
   void onAcking(List<Long> positions) {
-    if (acking.isEmpty()) {
-      acking = new HashSet<>(); // most queues never need one
-    }
-    acking.addAll(positions);
+    positions.forEach(position -> mark(messages.get(position), Mark.ACKING, true));
   }
 
   /** Whether an ack may be in the log and not applied. Known only in a queue that has keys. */
   boolean mayBeAcked(long position) {
-    Unacked message = messages.get(position);
-    return acking.contains(position) || message == null || message.autoAcked() != null;
+    Unacked delivery = get(position);
+    return has(position, Mark.ACKING) || delivery == null || delivery.autoAcked() != null;
   }
 
   /** Whether another shard may have committed the ack. Known only in a queue that has keys. */
   boolean isAckHeld(long position) {
-    return isHeld(position) && acking.contains(position);
+    return isHeld(position) && has(position, Mark.ACKING);
   }
 
-  private void forgetAcking(long position) {
-    if (!acking.isEmpty()) {
-      acking.remove(position);
-    }
+  /** Returns whether that has changed anything. */
+  boolean setWithdrawing(long position, boolean isWithdrawing) {
+    return (isWithdrawing || anyWithdrawing())
+        && mark(messages.get(position), Mark.WITHDRAWING, isWithdrawing);
   }
 
-  boolean anyRequeuing() {
-    return !requeuing.isEmpty();
+  /** See {@link Phase#WITHDRAWING}. */
+  boolean anyWithdrawing() {
+    return marked[Mark.WITHDRAWING.ordinal()] > 0;
+  }
+
+  // ---- states
+
+  /** Null for a message that is not in flight. */
+  @Nullable State stateOf(long position) {
+    InFlight message = messages.get(position);
+    return message == null ? null : message.state;
+  }
+
+  boolean isIn(State state, long position) {
+    return count(state) > 0 && stateOf(position) == state;
+  }
+
+  private int count(State state) {
+    return inState[state.ordinal()];
+  }
+
+  /** How many messages a consumer has, or a transaction of another shard. */
+  int count() {
+    return count(State.DELIVERED) + count(State.HELD);
+  }
+
+  int heldCount() {
+    return count(State.HELD);
+  }
+
+  /** How many messages of the queue are not ready, without letters and delayed ones. */
+  int notReady() {
+    return count() + count(State.LEAVING);
+  }
+
+  /** Bytes of bodies and properties of those. */
+  long bytes() {
+    return bytes;
+  }
+
+  /** Whether the removal of a message is in the log, or a transaction holds it. */
+  boolean isLeaving(long position) {
+    return isIn(State.LEAVING, position) || isHeld(position);
+  }
+
+  boolean isHeld(long position) {
+    return isIn(State.HELD, position);
+  }
+
+  Stream<Long> allPositions() {
+    return messages.keySet().stream();
+  }
+
+  private Stream<Long> positionsIn(State state) {
+    return allPositions().filter(position -> isIn(state, position));
+  }
+
+  /** The positions of the messages that a consumer has, or a transaction of another shard. */
+  Stream<Long> positions() {
+    return Stream.concat(positionsIn(State.DELIVERED), positionsIn(State.HELD));
+  }
+
+  // ---- deliveries
+
+  @Nullable Unacked get(long position) {
+    InFlight message = messages.get(position);
+    return message == null ? null : message.delivery;
+  }
+
+  Stream<Unacked> all() {
+    return messages.values().stream().map(message -> message.delivery).filter(Objects::nonNull);
+  }
+
+  void forEach(BiConsumer<Long, Unacked> action) {
+    messages.forEach(
+        (position, message) -> {
+          if (message.delivery != null) {
+            action.accept(position, message.delivery);
+          }
+        });
   }
 
   /** Whether the consumer of an ack or a requeue has a message, from the delivery that is meant. */
@@ -273,7 +369,7 @@ final class UnackedMessages {
       DeliveredMessages released,
       Predicate<Unacked> meant,
       long position) {
-    Unacked message = messages.get(position);
+    Unacked message = get(position);
     return message != null
         && message.consumer().frontend() == frontend
         && message.consumer().id() == released.getConsumer()
@@ -310,21 +406,15 @@ final class UnackedMessages {
                     && positions.add(position));
   }
 
-  boolean isRequeuing(long position) {
-    return !requeuing.isEmpty() && requeuing.contains(position);
-  }
-
   /** Whether a message waits for its ack before it is sent to a consumer with auto-ack. */
   boolean anyAutoAcked(Consumer consumer) {
-    return consumer.autoAck()
-        && messages.values().stream().anyMatch(message -> message.consumer() == consumer);
+    return consumer.autoAck() && all().anyMatch(message -> message.consumer() == consumer);
   }
 
   /** For each consumer with messages, when it got the oldest of them. */
   Map<Consumer, Long> oldestNanos() {
     Map<Consumer, Long> oldest = new HashMap<>();
-    messages
-        .values()
+    all()
         .forEach(
             message ->
                 oldest.merge(
@@ -337,7 +427,7 @@ final class UnackedMessages {
   /** Positions of the messages that some consumers have, in order. */
   List<Long> positionsOf(Predicate<Consumer> consumers) {
     List<Long> positions = new ArrayList<>();
-    messages.forEach(
+    forEach(
         (position, message) -> {
           if (message.autoAcked() == null && consumers.test(message.consumer())) {
             positions.add(position);
@@ -345,9 +435,5 @@ final class UnackedMessages {
         });
     positions.sort(null);
     return positions;
-  }
-
-  int heldCount() {
-    return held.size();
   }
 }

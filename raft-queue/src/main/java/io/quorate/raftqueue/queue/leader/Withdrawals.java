@@ -2,9 +2,7 @@ package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 
 /**
  * Messages that an operator deletes or moves: a transaction acks them although no consumer has
@@ -20,9 +18,6 @@ final class Withdrawals {
 
   private final FifoLeader queue;
 
-  /** Positions whose withdrawal is not applied yet. */
-  private final Set<Long> proposed = new HashSet<>();
-
   private boolean awaitsRetry;
   private long retries;
 
@@ -30,12 +25,8 @@ final class Withdrawals {
     this.queue = queue;
   }
 
-  boolean anyProposed() {
-    return !proposed.isEmpty();
-  }
-
-  boolean stopsDeliveries() {
-    return awaitsRetry || anyProposed();
+  boolean awaitsRetry() {
+    return awaitsRetry;
   }
 
   /** Whether these messages can be withdrawn now, each once. */
@@ -43,9 +34,7 @@ final class Withdrawals {
     QueueState state = queue.state();
     if (state == null
         || !queue.leaders.isDelivering() // a new leader does not know yet what consumers have
-        || queue.leaders.moving.isHalted(queue.id())
-        || queue.purging
-        || queue.isSetAside()) {
+        || !queue.admits(Act.WITHDRAW)) {
       return false;
     }
     long waiting = positions.stream().distinct().filter(at -> waits(state, at)).count();
@@ -81,22 +70,19 @@ final class Withdrawals {
   /** After {@link #hasAll}. */
   void propose(QueueMessages messages, List<Long> positions) {
     awaitsRetry = false;
-    for (long position : positions) {
-      queue.states.withdraw(messages, position);
-      proposed.add(position);
-    }
+    positions.forEach(position -> queue.states.withdraw(messages, position));
   }
 
   /** A transaction has no effect: a message that it was to withdraw is as it was. */
   void undo(QueueState state, long position) {
-    if (proposed.remove(position)) {
+    if (queue.states.endWithdrawal(position)) {
       queue.onWithdrawalUndone(state, position);
     }
   }
 
   /** A message is gone, or held for another shard. Returns whether it was withdrawn. */
   boolean onApplied(long position) {
-    if (!proposed.remove(position)) {
+    if (!queue.states.endWithdrawal(position)) {
       return false;
     }
     queue.touch();

@@ -8,7 +8,9 @@
  *   <li>{@code FifoLeader}: a classic or quorum queue. {@code QueueRules} lists its features, each
  *       of which is one class; {@code Dispatch} chooses message and consumer for {@code Deliverer}
  *   <li>{@code MessageStates}: the state of each message; {@code QueueContext}: what a feature sees
- *   <li>{@code CatalogProof}: what each removal by a rule needs
+ *   <li>{@code Phase}, {@code Act}: what a queue may do now; {@code Turn}: the settings that it
+ *       uses
+ *   <li>{@code Removals}: why messages leave, and whether they stay as letters
  *   <li>{@code StreamLeader}: a stream, with its {@code Retention} and its {@code ConsumerGroups}
  *   <li>{@code Forwarder}: sends {@code DeadLetters}, and the operations in an {@code OutboxLeader}
  *   <li>{@code FrontendSession}: the frontends of one node; {@code ConsumerHandover}: what a new

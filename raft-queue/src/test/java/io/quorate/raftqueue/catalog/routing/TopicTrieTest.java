@@ -2,6 +2,7 @@ package io.quorate.raftqueue.catalog.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.raftqueue.api.MqttBinding;
 import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.QueueRef;
 import java.util.ArrayList;

@@ -15,7 +15,8 @@ import java.util.Set;
 @AnalyzeClasses(packagesOf = FifoLeader.class, importOptions = ImportOption.DoNotIncludeTests.class)
 class LeaderStructureTest {
 
-  private static final Set<String> TRANSITIONS = Set.of("add", "remove", "leave", "hold", "clear");
+  private static final Set<String> TRANSITIONS =
+      Set.of("add", "remove", "leave", "hold", "takeLetter", "setWithdrawing", "clear");
   private static final Set<String> REMOVALS =
       Set.of("setDrop", "setAck", "setPurge", "setRetain", "setCloseQueue", "setDeleteQueue");
 
@@ -53,28 +54,55 @@ class LeaderStructureTest {
                       access.getTargetOwner().isEquivalentTo(UnackedMessages.class)
                           && TRANSITIONS.contains(access.getName())));
 
+  @ArchTest static final ArchRule nobodyKeepsATurn = noFields().should().haveRawType(Turn.class);
+
   @ArchTest
-  static final ArchRule nobodyKeepsAProof =
-      noFields()
+  static final ArchRule fewClassesSayThatATurnHasTheLease =
+      noClasses()
           .that()
-          .areNotDeclaredIn(CatalogProof.class)
+          .doNotBelongToAnyOf(ScheduledQueue.class, Decisions.class, FifoRequests.class)
           .should()
-          .haveRawType(CatalogProof.class);
+          .accessTargetWhere(
+              describe(
+                  "makes a turn without looking at the lease",
+                  access ->
+                      access
+                          .getTarget()
+                          .getFullName()
+                          .matches(".*([.]beginTurn\\(boolean\\)|[.]Turn[.]<init>.*)")));
+
+  @ArchTest
+  static final ArchRule oneClassDerivesThePhaseOfAQueue =
+      noClasses()
+          .that()
+          // The agenda looks at queues without a leader, and ShardLeader reacts to their closing.
+          .doNotBelongToAnyOf(Phase.class, Agenda.class, ShardLeader.class)
+          .should()
+          .accessTargetWhere(
+              describe(
+                  "is a fact from which a phase follows",
+                  access ->
+                      !access.getTargetOwner().equals(access.getOriginOwner())
+                          && access
+                              .getTarget()
+                              .getFullName()
+                              .matches(
+                                  ".*(isPurging|anyWithdrawing|Withdrawals.awaitsRetry|isClosing|QueueState.closed)\\(\\)")))
+          .because("Act says what each phase admits");
 
   @ArchTest
   static final ArchRule removalsComeFromKnownClasses =
       noClasses()
           .that()
           .doNotBelongToAnyOf(
-              // With a CatalogProof.
-              QueueRules.class,
-              FifoReleases.class,
+              Removals.class,
+              // These only leave out positions of an ack, or end letters that have been forwarded.
               Decisions.class,
               Forwarder.class,
+              // These close a queue or cut a stream, in a turn with the lease.
               QueueDeletion.class,
               Retention.class,
-              // By a user's command, which no later change takes back.
-              FifoRequests.class,
+              // These follow a user's command, which no later change takes back.
               QueueUpkeep.class,
               ShardMoves.class)
           .should()
@@ -84,5 +112,5 @@ class LeaderStructureTest {
                   access ->
                       access.getTargetOwner().isEquivalentTo(Operation.Builder.class)
                           && REMOVALS.contains(access.getName())))
-          .because("a rule may remove a message only with a CatalogProof");
+          .because("a rule may remove a message only in a turn with the catalog's lease");
 }

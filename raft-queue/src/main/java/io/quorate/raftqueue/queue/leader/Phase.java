@@ -1,0 +1,62 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.raftqueue.api.QueueRole;
+import io.quorate.raftqueue.queue.QueueState;
+
+/**
+ * What keeps a queue from its ordinary work. {@link Act} says what each phase admits.
+ *
+ * <p>Phases overlap, as when an operator deletes a queue that is set aside. So a queue has its
+ * phase for an act: the first one in this order that it is in, and that does not admit the act.
+ */
+enum Phase {
+  /** The seal of its move is in the log, or it has arrived and lacks its consumers. */
+  HALTED,
+  /** Its deletion is decided, and only its definition is still to be deleted. */
+  CLOSED,
+  /**
+   * A purge is in the log and not applied. If the purge is lost with this leader, later messages
+   * must not have overtaken those that it was to remove.
+   */
+  PURGING,
+  /** The same holds for an operator's {@linkplain Withdrawals withdrawal} of single messages. */
+  WITHDRAWING,
+  /** A withdrawal was refused, and the messages wait for the operator's second attempt. */
+  AWAITING_WITHDRAWAL,
+  /** It only keeps its messages: see {@link io.quorate.raftqueue.queue.Quarantines}. */
+  SET_ASIDE,
+  /** It is deleted, and only forwards its letters: see {@link io.quorate.raftqueue.api.Remnant}. */
+  REMNANT,
+  /** The operation that closes it is in the log, and may still turn out void. */
+  CLOSING,
+  /** Nothing is in the way. */
+  OPEN;
+
+  static Phase of(ScheduledQueue queue, Act act) {
+    for (Phase phase : act.obstacles()) {
+      if (phase.holdsFor(queue)) {
+        return phase;
+      }
+    }
+    return OPEN;
+  }
+
+  boolean holdsFor(ScheduledQueue queue) {
+    return switch (this) {
+      case HALTED -> queue.leaders.moving.isHalted(queue.id());
+      case CLOSED -> {
+        QueueState state = queue.state();
+        yield state != null && state.closed();
+      }
+      case PURGING -> queue instanceof FifoLeader fifo && fifo.removals.isPurging();
+      case WITHDRAWING ->
+          queue instanceof FifoLeader fifo && fifo.states.unacked().anyWithdrawing();
+      case AWAITING_WITHDRAWAL ->
+          queue instanceof FifoLeader fifo && fifo.withdrawals.awaitsRetry();
+      case SET_ASIDE -> queue.context.state().quarantines().has(queue.id());
+      case REMNANT -> queue.role() == QueueRole.REMNANT;
+      case CLOSING -> queue instanceof QueueLeader leader && leader.deletion().isClosing();
+      case OPEN -> true;
+    };
+  }
+}
