@@ -31,7 +31,6 @@ final class LeadingReplica implements LeaderContext {
 
   private final int shard;
   private final ShardState state;
-  private final Agenda agenda;
   private final RaftGroup group;
   private final EventLoop loop;
   private final ReplicaServices services;
@@ -74,7 +73,6 @@ final class LeadingReplica implements LeaderContext {
       Consumer<Runnable> guard) {
     this.shard = shard;
     this.state = state;
-    this.agenda = agenda;
     this.group = group;
     this.loop = loop;
     this.services = services;
@@ -93,7 +91,7 @@ final class LeadingReplica implements LeaderContext {
             stillLeads);
     this.pauses =
         new BackupPauses(pipeline, this::schedule, () -> run(ShardLeader::onBackupPauseEnded));
-    this.leader = new ShardLeader(this, services.connectedFrontends());
+    this.leader = new ShardLeader(this, agenda, services.connectedFrontends());
     this.reactions = new GuardedListener(leader, e -> onException(state.reachedQueueIds(), e));
     refreshCatalog();
   }
@@ -186,11 +184,6 @@ final class LeadingReplica implements LeaderContext {
   @Override
   public void whenCatalogIsCurrent(Runnable task) {
     definitions().whenCurrent(() -> executeWhileLeading(task));
-  }
-
-  @Override
-  public Agenda agenda() {
-    return agenda;
   }
 
   @Override

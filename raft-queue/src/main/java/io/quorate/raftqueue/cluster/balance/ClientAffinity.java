@@ -1,6 +1,5 @@
 package io.quorate.raftqueue.cluster.balance;
 
-import io.quorate.raftqueue.cluster.balance.QueuePlanner.Move;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -62,7 +61,7 @@ final class ClientAffinity {
                 reason);
         history.add(move);
         moves.add(move);
-        if (moves.size() == QueuePlanner.MAX_MOVES) {
+        if (moves.size() == Move.MAX_IN_PLAN) {
           break;
         }
       }

@@ -1,6 +1,5 @@
 package io.quorate.raftqueue.cluster.balance;
 
-import io.quorate.raftqueue.cluster.balance.QueuePlanner.Move;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -95,7 +94,7 @@ final class Leveler {
     List<Bin> receivers = new ArrayList<>(bins.stream().filter(bin -> bin.mayReceive).toList());
     while (!receivers.isEmpty()) {
       Bin lightest = Collections.min(receivers, Comparator.comparingDouble(bin -> bin.highest));
-      Move move = lightest.moves < QueuePlanner.MAX_MOVES ? fill(lightest) : null;
+      Move move = lightest.moves < Move.MAX_IN_PLAN ? fill(lightest) : null;
       if (move == null) {
         receivers.remove(lightest);
       } else {
@@ -138,7 +137,7 @@ final class Leveler {
       if (gap < minGap || !(isHot(giver) || isCold(receiver))) {
         return null;
       }
-      boolean mayGive = giver.moves < QueuePlanner.MAX_MOVES && giver.lowest > giver.keeps;
+      boolean mayGive = giver.moves < Move.MAX_IN_PLAN && giver.lowest > giver.keeps;
       Choice choice = mayGive ? choose(giver, to, gap) : null;
       if (choice != null) {
         // A bin that is only cold because another one is hot is not the cause.

@@ -17,7 +17,7 @@ final class MoveHistory {
   /** For so long it returns to no shard and no node that it has left. */
   static final int NO_RETURN = 720;
 
-  private record Past(long time, QueuePlanner.Move move) {}
+  private record Past(long time, Move move) {}
 
   private final Map<Long, List<Past>> moves = new HashMap<>();
   private long now;
@@ -28,13 +28,13 @@ final class MoveHistory {
     moves.values().removeIf(List::isEmpty);
   }
 
-  void add(QueuePlanner.Move move) {
+  void add(Move move) {
     moves.computeIfAbsent(move.queueId(), id -> new ArrayList<>(1)).add(new Past(now, move));
   }
 
   boolean permits(long queueId, int toShard, int toNode) {
     for (Past past : moves.getOrDefault(queueId, List.of())) {
-      QueuePlanner.Move move = past.move;
+      Move move = past.move;
       boolean returnsToNode = move.fromNode() == toNode && move.toNode() != toNode;
       if (now - past.time < REST || move.fromShard() == toShard || returnsToNode) {
         return false;

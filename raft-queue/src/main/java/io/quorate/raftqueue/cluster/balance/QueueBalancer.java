@@ -9,7 +9,6 @@ import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.admin.Upgrade;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
-import io.quorate.raftqueue.cluster.balance.QueuePlanner.Move;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;

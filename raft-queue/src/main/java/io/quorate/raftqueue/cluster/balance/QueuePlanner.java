@@ -25,9 +25,6 @@ final class QueuePlanner {
 
   static final int INTERVALS = 3;
 
-  /** Of each node or shard in one plan. */
-  static final int MAX_MOVES = 64;
-
   /** Differences that are not worth a move. Two shards of a node differ only in their threads. */
   private static final double MIN_NODE_COST = 10;
 
@@ -45,11 +42,6 @@ final class QueuePlanner {
 
   /** Idle queues take memory and no processor time, so their number is a capacity of its own. */
   static final int MANY_QUEUES = 10_000;
-
-  /**
-   * @param reason a clause for the operator
-   */
-  record Move(long queueId, int fromShard, int fromNode, int toShard, int toNode, String reason) {}
 
   /**
    * @param remark without moves: a sentence on a node that stays hot, or empty

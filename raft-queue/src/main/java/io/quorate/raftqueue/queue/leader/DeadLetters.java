@@ -39,11 +39,11 @@ final class DeadLetters extends Forwarder {
 
   private long departed;
 
-  DeadLetters(ScheduledQueue queue, LongPredicate withdrawn) {
+  DeadLetters(ScheduledQueue queue, Budget budget, LongPredicate withdrawn) {
     super(queue);
     this.withdrawn = withdrawn;
 
-    this.budget = queue.leaders.letterBudget;
+    this.budget = budget;
   }
 
   /** For a message that the length limit of these settings refuses. */

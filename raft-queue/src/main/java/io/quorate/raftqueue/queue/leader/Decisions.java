@@ -1,6 +1,5 @@
 package io.quorate.raftqueue.queue.leader;
 
-import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.ForgetRefused;
 import io.quorate.log.v1.Operation;
@@ -24,7 +23,7 @@ final class Decisions {
   /** Behind how many waits for a twin an operation can be. Each takes a round of replication. */
   private static final int MAX_TWIN_WAITS = 20;
 
-  private static final Logger LOG = LoggerFactory.getLogger(ShardLeader.class);
+  private static final Logger LOG = LoggerFactory.getLogger(Decisions.class);
 
   /** How much an operation depends on the catalog's lease. */
   private enum Need {
@@ -110,7 +109,7 @@ final class Decisions {
     if (operation.hasEnqueue()
         ? !createMissingQueues(operation.getEnqueue())
         : (operation.hasTransaction() || operation.hasHold())
-            && !(knowsQueues(Transactions.parts(operation))
+            && !(knowsQueues(Operations.parts(operation))
                 && operation.getHold().getReservedQueueIdsList().stream()
                     .allMatch(this::createIfMissing))) {
       return false;
@@ -141,17 +140,17 @@ final class Decisions {
         }
       }
       case ACK, REQUEUE -> {
-        if (!queues.knows(released(operation).getQueueId())) {
+        if (!queues.knows(Operations.released(operation).getQueueId())) {
           return false;
         }
         decided = decideRelease(frontend, operation, meant(frontend, operation), hasLease);
       }
       case APPEND, STORE_OFFSET, RETAIN -> {
-        if (!createIfMissing(streamId(operation))) {
+        if (!createIfMissing(Operations.streamId(operation))) {
           return false;
         }
         if (operation.hasAppend()
-            && (context.state().quarantines().has(streamId(operation))
+            && (context.state().quarantines().has(Operations.streamId(operation))
                 || isOverQuota(frontend, operation))) {
           decided = refusal(operation);
         }
@@ -203,7 +202,7 @@ final class Decisions {
     if (operation.getSequence() <= frontend.proposedBefore) {
       return false;
     }
-    for (Operation part : Transactions.parts(operation)) {
+    for (Operation part : Operations.parts(operation)) {
       Enqueue enqueue = part.getEnqueue();
       for (int i = 0; enqueue.hasKeys() && i < enqueue.getQueueIdsCount(); i++) {
         QueueLeader queue = queues.find(enqueue.getQueueIds(i));
@@ -239,7 +238,7 @@ final class Decisions {
    */
   private Operation refuseOversized(Operation operation, boolean wasDecided) {
     if (wasDecided) {
-      transactions.undo(Transactions.parts(operation));
+      transactions.undo(Operations.parts(operation));
     }
     if (!hasLoggedOversized) {
       hasLoggedOversized = true;
@@ -266,8 +265,8 @@ final class Decisions {
       boolean known =
           switch (operation.getKindCase()) {
             case ENQUEUE -> createMissingQueues(operation.getEnqueue());
-            case STORE_OFFSET -> createIfMissing(streamId(operation));
-            default -> queues.knows(released(operation).getQueueId());
+            case STORE_OFFSET -> createIfMissing(Operations.streamId(operation));
+            default -> queues.knows(Operations.released(operation).getQueueId());
           };
       if (!known) {
         return false;
@@ -316,7 +315,7 @@ final class Decisions {
       case ENQUEUE -> isJudged(operation.getEnqueue()) ? Need.REQUIRED : Need.NONE;
       case ACK -> operation.getAck().getRejected() ? Need.REQUIRED : Need.WANTED;
       case TRANSACTION, HOLD ->
-          Transactions.parts(operation).stream()
+          Operations.parts(operation).stream()
               .map(this::needOf)
               .max(Comparator.naturalOrder())
               .orElse(Need.NONE);
@@ -363,19 +362,6 @@ final class Decisions {
     return true;
   }
 
-  /** Of an operation that only streams have. */
-  static long streamId(Operation operation) {
-    return switch (operation.getKindCase()) {
-      case APPEND -> operation.getAppend().getQueueId();
-      case STORE_OFFSET -> operation.getStoreOffset().getQueueId();
-      default -> operation.getRetain().getQueueId();
-    };
-  }
-
-  static DeliveredMessages released(Operation operation) {
-    return operation.hasAck() ? operation.getAck() : operation.getRequeue();
-  }
-
   /**
    * Which deliveries an operation can be about: the same message may have been delivered to its
    * consumer again. An operation from before the frontend was attached is about deliveries from
@@ -389,22 +375,9 @@ final class Decisions {
 
   private Operation decideRelease(
       FrontendSession frontend, Operation operation, Predicate<Unacked> meant, boolean hasLease) {
-    QueueLeader queue = queues.find(released(operation).getQueueId());
+    QueueLeader queue = queues.find(Operations.released(operation).getQueueId());
     return queue == null
-        ? withPositions(operation, List.of(), List.of())
+        ? Operations.withPositions(operation, List.of(), List.of())
         : queue.releases().decide(frontend, operation, meant, queue.beginTurn(hasLease));
-  }
-
-  /** An ack or a requeue with its valid positions only, and the times of their retries. */
-  static Operation withPositions(Operation operation, List<Long> valid, List<Long> retries) {
-    DeliveredMessages messages = released(operation);
-    if (valid.size() == messages.getPositionsCount() && retries.isEmpty()) {
-      return operation;
-    }
-    DeliveredMessages.Builder checked =
-        messages.toBuilder().clearPositions().addAllPositions(valid).addAllReadyAtMs(retries);
-    return operation.hasAck()
-        ? operation.toBuilder().setAck(checked).build()
-        : operation.toBuilder().setRequeue(checked).build();
   }
 }

@@ -15,11 +15,8 @@ final class DeliveryTurns {
   /** Pause after which an invalid lease is checked again. */
   private static final int LEASE_RETRY_MS = 10;
 
-  /** The steps of a burst that a queue counts: one that is not in the caches takes that long. */
-  static final int QUEUE_STEPS = 4;
-
   private final LeaderContext context;
-  private final QueueLeaders queues;
+  private final Scheduler queues;
 
   /** Queues that may have something to deliver. */
   private final ArrayDeque<ScheduledQueue> touched = new ArrayDeque<>();
@@ -30,12 +27,14 @@ final class DeliveryTurns {
   private boolean suspended;
   private boolean retryScheduled;
 
-  /** Of this burst: each message is a step, and each queue {@link #QUEUE_STEPS}. */
+  /**
+   * Of this burst: each message is a step, and each queue {@link LeaderContext.Bounds#QUEUE_STEPS}.
+   */
   private long stepsLeft;
 
   private boolean isNextBurstScheduled;
 
-  DeliveryTurns(LeaderContext context, QueueLeaders queues) {
+  DeliveryTurns(LeaderContext context, Scheduler queues) {
     this.context = context;
     this.queues = queues;
   }
@@ -46,9 +45,7 @@ final class DeliveryTurns {
       queue.touched = true;
       touched.add(queue);
     }
-    if (queue instanceof FifoLeader fifo) {
-      queues.stuck.watch(fifo);
-    }
+    queue.onTouched();
   }
 
   /**
@@ -80,7 +77,8 @@ final class DeliveryTurns {
       if (!loaded.isEmpty()) {
         loaded.remove(queue);
       }
-      stepsLeft -= (long) QUEUE_STEPS + deliver(queue, context.bounds().burstSteps());
+      stepsLeft -=
+          (long) LeaderContext.Bounds.QUEUE_STEPS + deliver(queue, context.bounds().burstSteps());
     }
     if (!loaded.isEmpty()) {
       List<ScheduledQueue> late = List.copyOf(loaded);

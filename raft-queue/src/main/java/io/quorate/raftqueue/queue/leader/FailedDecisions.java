@@ -82,8 +82,8 @@ public final class FailedDecisions {
         case ENQUEUE -> operation.getEnqueue().getQueueIdsList().stream();
         case ACK -> Stream.of(operation.getAck().getQueueId());
         case REQUEUE -> Stream.of(operation.getRequeue().getQueueId());
-        case APPEND, STORE_OFFSET, RETAIN -> Stream.of(Decisions.streamId(operation));
-        case TRANSACTION, HOLD -> Transactions.parts(operation).stream().flatMap(Attempt::queuesOf);
+        case APPEND, STORE_OFFSET, RETAIN -> Stream.of(Operations.streamId(operation));
+        case TRANSACTION, HOLD -> Operations.parts(operation).stream().flatMap(Attempt::queuesOf);
         default -> Stream.empty();
       };
     }

@@ -34,6 +34,11 @@ final class FifoLeader extends ScheduledQueue
   private static final Dispatch SINGLE = new Dispatch.SingleActive();
   private static final Dispatch BY_GROUP = new Dispatch.ByGroup();
 
+  /** What the classic and quorum queues of one leader share. */
+  record Shared(Peeks peeks, StuckQueues stuck, DeadLetters.Budget letterBudget) {}
+
+  final QueueLeaders leaders;
+  final Shared shared;
   final MessageStates states;
   final Watermark watermark;
   final Deliverer deliverer;
@@ -58,10 +63,12 @@ final class FifoLeader extends ScheduledQueue
   /** As in the state, which each delivery would have to look up. */
   private boolean isPaused;
 
-  FifoLeader(long id, LeaderContext context, QueueLeaders leaders) {
+  FifoLeader(long id, LeaderContext context, QueueLeaders leaders, Shared shared) {
     super(id, context, leaders);
+    this.leaders = leaders;
+    this.shared = shared;
     this.deletion = new QueueDeletion(this, context, leaders);
-    this.watermark = new Watermark(this);
+    this.watermark = new Watermark(this, leaders);
     this.deliverer = new Deliverer(this);
     this.releases = new FifoReleases(this);
     this.subscriptions = new FifoSubscriptions(this);
@@ -69,7 +76,7 @@ final class FifoLeader extends ScheduledQueue
     this.rate = new DeliveryRate(this, ROUND_ROBIN);
     this.rules = new QueueRules(this);
     this.promised = new PromisedRoom(rules.length);
-    this.deadLetters = new DeadLetters(this, this::isWithdrawnLetter);
+    this.deadLetters = new DeadLetters(this, shared.letterBudget(), this::isWithdrawnLetter);
     this.states = new MessageStates(this, rules.delays.passedUpToMs());
     QueueState state = state();
     if (state != null) {
@@ -102,6 +109,27 @@ final class FifoLeader extends ScheduledQueue
   @Override
   public QueueStatistics statistics() {
     return statistics;
+  }
+
+  @Override
+  boolean awaitsOwnOperation(Phase phase) {
+    return switch (phase) {
+      case PURGING -> removals.isPurging();
+      case WITHDRAWING -> states.unacked().anyWithdrawing();
+      case AWAITING_WITHDRAWAL -> withdrawals.awaitsRetry();
+      case CLOSING -> deletion.isClosing();
+      default -> false;
+    };
+  }
+
+  @Override
+  void onTouched() {
+    shared.stuck().watch(this);
+  }
+
+  @Override
+  public void onForgotten() {
+    shared.stuck().forget(this);
   }
 
   /** The queue was declared again, perhaps with other arguments. */

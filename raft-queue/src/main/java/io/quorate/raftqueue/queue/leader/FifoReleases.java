@@ -5,7 +5,6 @@ import io.quorate.log.v1.Operation;
 import io.quorate.message.v1.Feedback;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.MessageSize;
-import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.queue.Holds;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.Removals.ByAck;
@@ -31,7 +30,7 @@ final class FifoReleases implements QueueLeader.Releases {
   @Override
   public Operation decide(
       FrontendSession frontend, Operation operation, Predicate<Unacked> meant, Turn turn) {
-    DeliveredMessages messages = Decisions.released(operation);
+    DeliveredMessages messages = Operations.released(operation);
     QueueState state = queue.state();
     if (state != null
         && Holds.isWithdrawal(messages)
@@ -64,7 +63,7 @@ final class FifoReleases implements QueueLeader.Releases {
       valid.forEach(queue.states.unacked()::onGivenBack);
     }
     List<Long> retries = queue.rules.delays.retryTimes(valid, messages.getFeedback().getDelayMs());
-    return Decisions.withPositions(operation, valid, retries);
+    return Operations.withPositions(operation, valid, retries);
   }
 
   /** Whether these deliveries do not count against the delivery limit if their messages return. */
@@ -83,12 +82,6 @@ final class FifoReleases implements QueueLeader.Releases {
   private boolean isWithBridge(long position) {
     Unacked delivery = queue.states.unacked().get(position);
     return delivery != null && delivery.consumer().isBridge();
-  }
-
-  /** Whether {@link #decide} lets these messages go, or keeps them for another queue. */
-  static boolean frees(DeliveredMessages ack, QueueSettings settings) {
-    return Holds.isWithdrawal(ack)
-        || (ack.getRejected() ? settings.deadLetterExchange() : settings.historyStream()) == null;
   }
 
   @Override

@@ -59,7 +59,7 @@ final class FifoRequests {
                 : statistics.inDetail();
         frontend.reply(Reply.newBuilder().setId(id).setStats(stats));
       }
-      case PEEK -> queue.leaders.peeks.add(frontend, id, queue, request.getPeek());
+      case PEEK -> queue.shared.peeks().add(frontend, id, queue, request.getPeek());
       case PURGE -> {
         return purge(queue, frontend, request);
       }

@@ -483,7 +483,7 @@ abstract class Forwarder {
   private void scheduleRetry() {
     if (!retryScheduled) {
       retryScheduled = true;
-      queue.leaders.schedule(
+      queue.scheduler.schedule(
           queue,
           () -> {
             retryScheduled = false;

@@ -36,6 +36,9 @@ public interface LeaderContext {
    * @param unacked see {@link UnackedLimit}; each message takes about 400 bytes
    */
   record Bounds(int operationBytes, int letterSpan, int burstSteps, int idleMs, long unacked) {
+    /** The steps of a burst that a queue counts: one that is not in the caches takes that long. */
+    static final int QUEUE_STEPS = 4;
+
     public static final Bounds DEFAULT =
         new Bounds(
             MessageSize.MAX_OPERATION_BYTES,
@@ -46,7 +49,7 @@ public interface LeaderContext {
 
     /** How many queues a burst looks at, beside those that deliver. */
     int burstQueues() {
-      return Math.max(1, burstSteps / DeliveryTurns.QUEUE_STEPS);
+      return Math.max(1, burstSteps / QUEUE_STEPS);
     }
   }
 
@@ -58,8 +61,6 @@ public interface LeaderContext {
 
   /** As {@link QueueDefinitions#whenCurrent}, later and on the leader's thread. */
   void whenCatalogIsCurrent(Runnable task);
-
-  Agenda agenda();
 
   Options options();
 

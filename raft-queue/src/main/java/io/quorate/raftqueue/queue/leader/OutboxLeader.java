@@ -22,9 +22,9 @@ final class OutboxLeader extends ScheduledQueue {
 
   private int unanswered;
 
-  OutboxLeader(long id, LeaderContext context, QueueLeaders leaders) {
-    super(id, context, leaders);
-    this.operations = new Operations(this);
+  OutboxLeader(long id, LeaderContext context, Scheduler scheduler) {
+    super(id, context, scheduler);
+    this.operations = new Outgoing(this);
     QueueState state = state();
     if (state != null) {
       operations.list(state.messages());
@@ -98,9 +98,9 @@ final class OutboxLeader extends ScheduledQueue {
         .build();
   }
 
-  private final class Operations extends Forwarder {
+  private final class Outgoing extends Forwarder {
 
-    Operations(OutboxLeader outbox) {
+    Outgoing(OutboxLeader outbox) {
       super(outbox);
     }
 

@@ -1,7 +1,5 @@
 package io.quorate.raftqueue.queue.leader;
 
-import io.quorate.raftqueue.api.QueueRole;
-import io.quorate.raftqueue.queue.QueueState;
 
 /**
  * What keeps a queue from its ordinary work. {@link Act} says what each phase admits.
@@ -30,33 +28,5 @@ enum Phase {
   /** The operation that closes it is in the log, and may still turn out void. */
   CLOSING,
   /** Nothing is in the way. */
-  OPEN;
-
-  static Phase of(ScheduledQueue queue, Act act) {
-    for (Phase phase : act.obstacles()) {
-      if (phase.holdsFor(queue)) {
-        return phase;
-      }
-    }
-    return OPEN;
-  }
-
-  boolean holdsFor(ScheduledQueue queue) {
-    return switch (this) {
-      case HALTED -> queue.leaders.moving.isHalted(queue.id());
-      case CLOSED -> {
-        QueueState state = queue.state();
-        yield state != null && state.closed();
-      }
-      case PURGING -> queue instanceof FifoLeader fifo && fifo.removals.isPurging();
-      case WITHDRAWING ->
-          queue instanceof FifoLeader fifo && fifo.states.unacked().anyWithdrawing();
-      case AWAITING_WITHDRAWAL ->
-          queue instanceof FifoLeader fifo && fifo.withdrawals.awaitsRetry();
-      case SET_ASIDE -> queue.context.state().quarantines().has(queue.id());
-      case REMNANT -> queue.role() == QueueRole.REMNANT;
-      case CLOSING -> queue instanceof QueueLeader leader && leader.deletion().isClosing();
-      case OPEN -> true;
-    };
-  }
+  OPEN
 }

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One queue at its leader, as the rest of the shard's leader sees it. Each way to keep and hand out
- * messages implements it, and {@link QueueLeaders#get} chooses. Classic and quorum queues differ
- * only in their settings, so both are a {@link FifoLeader}; a stream is a {@link StreamLeader}.
+ * messages implements it, and {@code ShardLeader} chooses. Classic and quorum queues differ only in
+ * their settings, so both are a {@link FifoLeader}; a stream is a {@link StreamLeader}.
  *
  * <p>Requests and operations are decided here; the methods of {@link QueueListener} react when
  * operations for this queue were applied. The defaults are those of a queue that delivers nothing.
@@ -38,7 +38,7 @@ interface QueueLeader extends QueueListener {
      */
     default Operation decide(
         FrontendSession frontend, Operation operation, Predicate<Unacked> meant, Turn turn) {
-      return Decisions.withPositions(operation, List.of(), List.of());
+      return Operations.withPositions(operation, List.of(), List.of());
     }
 
     /** Whether a consumer has all messages that a transaction acks or requeues, each once. */
@@ -231,6 +231,9 @@ interface QueueLeader extends QueueListener {
 
   /** The queue is deleted: every request about it gets its reply. */
   default void onDeleted() {}
+
+  /** The queue is deleted, has moved or rests, so this object no longer leads it. */
+  default void onForgotten() {}
 
   /** The leadership has ended. */
   default void stop() {}

@@ -3,7 +3,6 @@ package io.quorate.raftqueue.queue.leader;
 import io.quorate.raftqueue.queue.Outbox;
 import io.quorate.raftqueue.queue.QueueListener;
 import io.quorate.raftqueue.queue.QueueState;
-import io.quorate.raftqueue.queue.leader.FailedDecisions.Attempt;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.HashMap;
@@ -25,7 +24,12 @@ import org.jspecify.annotations.Nullable;
  * <p>A queue is <em>awake</em> while it has a {@link QueueLeader}: from its first use in this
  * leadership, or when {@link QueueUpkeep} attends to it, until it is idle and <em>rests</em>.
  */
-final class QueueLeaders {
+final class QueueLeaders extends Scheduler {
+
+  /** Makes the leader of a queue or a stream. */
+  interface Factory {
+    QueueLeader create(long id, boolean isStream);
+  }
 
   /** A longer queue stays awake: a new leader would have to look at its messages again. */
   private static final int MAX_RESTING_MESSAGES = 1_000;
@@ -34,17 +38,11 @@ final class QueueLeaders {
   private record Look(long queueId, long atNanos) {}
 
   private final LeaderContext context;
+  private final Factory factory;
   private final Map<Long, QueueLeader> queues =
       new LinkedHashMap<>(); // so that a loop costs what is awake now
   private final Map<Long, OutboxLeader> outboxes = new HashMap<>();
-  final CatalogWaits catalog;
-  final Peeks peeks;
-  final MovingQueues moving = new MovingQueues();
-  final StuckQueues stuck = new StuckQueues(moving);
-  final CostMeter costs;
-  final DeliveryTurns turns;
   final UnackedLimit unackedLimit;
-  final DeadLetters.Budget letterBudget = new DeadLetters.Budget();
 
   /** By queue id: whether a request to consume has arrived, and is not answered yet. */
   final LongPredicate isConsumerWaiting;
@@ -77,13 +75,11 @@ final class QueueLeaders {
   private boolean catalogRefreshed;
   private boolean delivering;
 
-  QueueLeaders(LeaderContext context, LongPredicate isConsumerWaiting) {
+  QueueLeaders(LeaderContext context, Factory factory, LongPredicate isConsumerWaiting) {
+    super(context);
+    this.factory = factory;
     this.context = context;
     this.isConsumerWaiting = isConsumerWaiting;
-    this.catalog = new CatalogWaits(context);
-    this.peeks = new Peeks(context);
-    this.costs = new CostMeter(context);
-    this.turns = new DeliveryTurns(context, this);
     this.unackedLimit =
         new UnackedLimit(
             () -> context.bounds().unacked(),
@@ -118,15 +114,13 @@ final class QueueLeaders {
     return queue;
   }
 
-  /** Only here is the class of a leader chosen. */
   private QueueLeader newLeader(long id, boolean isKnownAsStream) {
     QueueState state = context.state().queue(id);
     boolean isStream =
         state == null
             ? isKnownAsStream || context.definitions().isStream(id)
             : state.stream() != null;
-    QueueLeader queue =
-        isStream ? new StreamLeader(id, context, this) : new FifoLeader(id, context, this);
+    QueueLeader queue = factory.create(id, isStream);
     Memo memo = memos.get(id);
     if (memo != null) {
       queue.recall(memo);
@@ -150,6 +144,7 @@ final class QueueLeaders {
     return leader == null ? QueueListener.NONE : leader;
   }
 
+  @Override
   boolean isCurrent(ScheduledQueue queue) {
     long id = queue.id();
     QueueListener leader = Outbox.isOutbox(id) ? outboxes.get(id) : queues.get(id);
@@ -289,9 +284,7 @@ final class QueueLeaders {
     QueueLeader queue = queues.remove(id);
     if (queue != null) {
       queue.cancelTimers();
-    }
-    if (queue instanceof FifoLeader fifo) {
-      stuck.forget(fifo);
+      queue.onForgotten();
     }
     memos.remove(id);
     unackedLimit.forget(id);
@@ -329,10 +322,7 @@ final class QueueLeaders {
     return catalogRefreshed;
   }
 
-  /**
-   * Whether the settings of a queue are known, or that it is deleted. The catalog of a new leader
-   * can lag: without its settings, a queue would lose its dead letters.
-   */
+  @Override
   boolean knows(long queueId) {
     return catalogRefreshed || context.definitions().exists(queueId);
   }
@@ -347,18 +337,7 @@ final class QueueLeaders {
     }
   }
 
-  // ---- timers
-
-  /** Sets a timer of a queue. One that keeps throwing exceptions is put off. */
-  Timer schedule(ScheduledQueue queue, Runnable task, long delayMs) {
-    return context.schedule(
-        () -> {
-          if (!runUnlessRefused(queue.id(), task)) {
-            schedule(queue, task, TimeUnit.NANOSECONDS.toMillis(FailedDecisions.REFUSAL_NANOS));
-          }
-        },
-        delayMs);
-  }
+  // ---- auto-delete
 
   /** Closes an auto-delete queue that lost its last consumer, unless that keeps throwing. */
   void closeIfAbandoned(QueueLeader queue) {
@@ -377,10 +356,6 @@ final class QueueLeaders {
     }
   }
 
-  boolean runUnlessRefused(long queueId, Runnable task) {
-    return context.failedDecisions().runUnlessRefused(Attempt.ofTimer(queueId), task, context);
-  }
-
   // ---- the handover of consumers
 
   /** The link for which these queues have waited has room again. */
@@ -393,6 +368,7 @@ final class QueueLeaders {
     }
   }
 
+  @Override
   boolean isDelivering() {
     return delivering;
   }

@@ -22,7 +22,7 @@ final class QueueTimers {
   Timer set(Runnable task, long delayMs) {
     Waiting timer = new Waiting(task);
     waiting.add(timer);
-    timer.ofLoop = queue.leaders.schedule(queue, timer, delayMs);
+    timer.ofLoop = queue.scheduler.schedule(queue, timer, delayMs);
     if (isClosed) {
       timer.cancel();
     }

@@ -31,13 +31,14 @@ final class QueueUpkeep {
    */
   QueueUpkeep(
       LeaderContext context,
+      Agenda agenda,
       QueueLeaders queues,
       FrontendSessions frontends,
       LongConsumer onClosed) {
     this.onClosed = onClosed;
     this.context = context;
     this.definitions = context.definitions();
-    this.agenda = context.agenda();
+    this.agenda = agenda;
     this.queues = queues;
     this.frontends = frontends;
     this.backlog = agenda.candidates().toArray();

@@ -98,7 +98,7 @@ final class Removals {
   private Operation reject(Operation ack, List<Long> positions, Turn turn) {
     Drop.Builder drop = drop(Removal.REJECTED, positions, turn);
     if (!drop.getDeadLetter()) {
-      return Decisions.withPositions(ack, positions, List.of());
+      return Operations.withPositions(ack, positions, List.of());
     }
     DeliveredMessages messages = ack.getAck();
     drop.setFeedback(messages.hasFeedback() ? messages.getFeedback() : Broker.FAILED);
@@ -128,7 +128,7 @@ final class Removals {
     }
     return isUncounted
         ? ack.toBuilder().setAck(FifoReleases.uncounted(ack.getAck(), positions)).build()
-        : Decisions.withPositions(ack, positions, List.of());
+        : Operations.withPositions(ack, positions, List.of());
   }
 
   /**

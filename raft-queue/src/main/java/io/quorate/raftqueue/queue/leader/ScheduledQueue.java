@@ -10,7 +10,8 @@ import io.quorate.raftqueue.queue.storage.QueueMessages;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue of any type, or an outbox, which {@link QueueLeaders} gives a turn at the end of a burst.
+ * A queue of any type, or an outbox, which its {@link Scheduler} gives a turn at the end of a
+ * burst.
  */
 abstract class ScheduledQueue implements QueueListener {
 
@@ -23,11 +24,11 @@ abstract class ScheduledQueue implements QueueListener {
   }
 
   final LeaderContext context;
-  final QueueLeaders leaders;
+  final Scheduler scheduler;
   private final long id;
   private final QueueTimers timers = new QueueTimers(this);
 
-  /** Whether it is listed in {@link QueueLeaders#touch}. */
+  /** Whether it is listed in {@link DeliveryTurns}. */
   boolean touched;
 
   private CostMeter.@Nullable Account account;
@@ -40,10 +41,10 @@ abstract class ScheduledQueue implements QueueListener {
   private @Nullable Object settingsVersion;
   private @Nullable QueueDefinition settingsSource;
 
-  ScheduledQueue(long id, LeaderContext context, QueueLeaders leaders) {
+  ScheduledQueue(long id, LeaderContext context, Scheduler scheduler) {
     this.id = id;
     this.context = context;
-    this.leaders = leaders;
+    this.scheduler = scheduler;
   }
 
   public final long id() {
@@ -55,7 +56,12 @@ abstract class ScheduledQueue implements QueueListener {
   }
 
   public final Phase phase(Act act) {
-    return Phase.of(this, act);
+    for (Phase phase : act.obstacles()) {
+      if (isIn(phase)) {
+        return phase;
+      }
+    }
+    return Phase.OPEN;
   }
 
   public final boolean admits(Act act) {
@@ -63,12 +69,30 @@ abstract class ScheduledQueue implements QueueListener {
   }
 
   public final boolean isIn(Phase phase) {
-    return phase.holdsFor(this);
+    return switch (phase) {
+      case HALTED -> scheduler.moving.isHalted(id);
+      case CLOSED -> {
+        QueueState state = state();
+        yield state != null && state.closed();
+      }
+      case SET_ASIDE -> context.state().quarantines().has(id);
+      case REMNANT -> role() == QueueRole.REMNANT;
+      case PURGING, WITHDRAWING, AWAITING_WITHDRAWAL, CLOSING -> awaitsOwnOperation(phase);
+      case OPEN -> true;
+    };
+  }
+
+  /** Whether it is in one of the phases that only the queue's own decisions begin. */
+  boolean awaitsOwnOperation(Phase phase) {
+    return false;
   }
 
   public final void touch() {
-    leaders.turns.touch(this);
+    scheduler.turns.touch(this);
   }
+
+  /** The queue is going to get a turn. */
+  void onTouched() {}
 
   public final void use() {
     isUsed = true;
@@ -82,12 +106,12 @@ abstract class ScheduledQueue implements QueueListener {
 
   /** Counts work for this queue, in the units of {@link CostMeter}. */
   final void charge(long cost, int clientNode) {
-    account = leaders.costs.add(id, account, cost, clientNode);
+    account = scheduler.costs.add(id, account, cost, clientNode);
   }
 
   /** Also if the queue has rested meanwhile: it is not this leader's any more. */
   final boolean isDeleted() {
-    return !leaders.isCurrent(this);
+    return !scheduler.isCurrent(this);
   }
 
   /**
@@ -106,7 +130,7 @@ abstract class ScheduledQueue implements QueueListener {
         position,
         () -> {
           loaded.run();
-          leaders.turns.onLoaded(this);
+          scheduler.turns.onLoaded(this);
         });
     store.readAhead(messages, position);
   }
@@ -174,16 +198,16 @@ abstract class ScheduledQueue implements QueueListener {
     if (hadLease) {
       context.definitions().isCurrent();
     } else {
-      leaders.catalog.await(new Touch(this));
+      scheduler.catalog.await(new Touch(this));
     }
   }
 
   /** Whether a turn lacked the lease that it required, and the touch is still to come. */
   final boolean awaitsCatalog() {
-    return leaders.catalog.isWaiting(new Touch(this));
+    return scheduler.catalog.isWaiting(new Touch(this));
   }
 
-  final QueueRole role() {
+  private QueueRole role() {
     if (settingsSource == null) {
       readSettings();
     }

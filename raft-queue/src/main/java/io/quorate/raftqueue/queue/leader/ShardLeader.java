@@ -31,6 +31,7 @@ public final class ShardLeader implements ApplyListener {
   private final LeaderContext context;
   private final QueueDefinitions definitions;
   private final QueueLeaders queues;
+  private final FifoLeader.Shared shared;
   private final FrontendSessions frontends;
   private final RequestHandler requests;
   private final Transactions transactions;
@@ -48,10 +49,13 @@ public final class ShardLeader implements ApplyListener {
    * @param connected nodes whose frontends are connected now: deliveries begin when they have
    *     attached, or after the timeout
    */
-  public ShardLeader(LeaderContext context, Set<Integer> connected) {
+  public ShardLeader(LeaderContext context, Agenda agenda, Set<Integer> connected) {
     this.context = context;
     this.definitions = context.definitions();
-    this.queues = new QueueLeaders(context, this::isConsumerWaiting);
+    this.queues = new QueueLeaders(context, this::newLeader, this::isConsumerWaiting);
+    this.shared =
+        new FifoLeader.Shared(
+            new Peeks(context), new StuckQueues(queues.moving), new DeadLetters.Budget());
     ConsumerHandover handover = new ConsumerHandover(context, queues, connected);
     this.frontends = new FrontendSessions(context, queues, handover);
     this.requests = new RequestHandler(context, queues);
@@ -60,8 +64,15 @@ public final class ShardLeader implements ApplyListener {
     this.quota = new VhostQuota(context);
     this.decisions =
         new Decisions(context, queues, transactions, quota, moves, this::decideBlocked);
-    this.upkeep = new QueueUpkeep(context, queues, frontends, closed::add);
+    this.upkeep = new QueueUpkeep(context, agenda, queues, frontends, closed::add);
     applySettings();
+  }
+
+  /** Only here is the class of a queue's leader chosen. */
+  private QueueLeader newLeader(long id, boolean isStream) {
+    return isStream
+        ? new StreamLeader(id, context, queues)
+        : new FifoLeader(id, context, queues, shared);
   }
 
   // ---- decide
@@ -282,12 +293,12 @@ public final class ShardLeader implements ApplyListener {
 
   /** Whether {@link #lookForStuckQueues} has anything to look at. */
   public boolean mayHaveStuckQueues() {
-    return queues.stuck.needsLook();
+    return shared.stuck().needsLook();
   }
 
   /** See {@link StuckQueues#look}. */
   public Map<Long, Integer> lookForStuckQueues() {
-    return queues.stuck.look(queues.isDelivering());
+    return shared.stuck().look(queues.isDelivering());
   }
 
   // ---- bursts of the event loop
@@ -320,7 +331,7 @@ public final class ShardLeader implements ApplyListener {
     closed.forEach(this::deleteDefinition); // after the replies, which tell what was deleted
     closed.clear();
     queues.turns.deliver();
-    queues.peeks.run();
+    shared.peeks().run();
   }
 
   /** After {@link #deliver}: sends confirms, replies and deliveries. */

@@ -27,6 +27,7 @@ final class StreamLeader extends ScheduledQueue implements QueueLeader, QueueLea
   private static final long WAIT_MS = 10;
 
   final ConsumerGroups groups = new ConsumerGroups();
+  final QueueLeaders leaders;
   private final QueueConsumers consumers = new QueueConsumers();
   private final QueueDeletion deletion;
   private final Retention retention;
@@ -39,6 +40,7 @@ final class StreamLeader extends ScheduledQueue implements QueueLeader, QueueLea
 
   StreamLeader(long id, LeaderContext context, QueueLeaders leaders) {
     super(id, context, leaders);
+    this.leaders = leaders;
     this.deletion = new QueueDeletion(this, context, leaders);
     this.retention = new Retention(this);
     this.statistics = new StreamStatistics(this);
@@ -84,6 +86,11 @@ final class StreamLeader extends ScheduledQueue implements QueueLeader, QueueLea
   @Override
   public boolean isEmpty() {
     return readyCount() == 0;
+  }
+
+  @Override
+  boolean awaitsOwnOperation(Phase phase) {
+    return phase == Phase.CLOSING && deletion.isClosing();
   }
 
   // ---- rest

@@ -56,7 +56,8 @@ final class Transactions {
     boolean isRefused =
         isCopy
             || !operation.getHold().getReservedQueueIdsList().stream().allMatch(this::canReserve);
-    List<Operation> parts = isRefused ? null : decideAll(frontend, parts(operation), meant, decide);
+    List<Operation> parts =
+        isRefused ? null : decideAll(frontend, Operations.parts(operation), meant, decide);
     Operation.Builder decided = operation.toBuilder();
     if (parts == null) {
       return operation.hasHold()
@@ -73,15 +74,6 @@ final class Transactions {
       }
     }
     return decided.build();
-  }
-
-  /** The operations in a transaction or a hold; any other operation is its only part. */
-  static List<Operation> parts(Operation operation) {
-    return switch (operation.getKindCase()) {
-      case TRANSACTION -> operation.getTransaction().getOperationsList();
-      case HOLD -> operation.getHold().getOperationsList();
-      default -> List.of(operation);
-    };
   }
 
   /** Null if one of the operations cannot take effect. */
@@ -149,7 +141,7 @@ final class Transactions {
     if (!isRelease(operation)) {
       return true;
     }
-    DeliveredMessages messages = Decisions.released(operation);
+    DeliveredMessages messages = Operations.released(operation);
     QueueLeader queue = queues.find(messages.getQueueId());
     return queue != null && queue.releases().hasAll(frontend, messages, meant);
   }

@@ -117,7 +117,7 @@ final class VhostQuota {
     countApplied();
     if (operation.getEnqueue().hasForwarder()
         || operation.getTransaction().hasId()) { // the source is in another shard
-      for (Operation part : Transactions.parts(operation)) {
+      for (Operation part : Operations.parts(operation)) {
         if (part.getEnqueue().getIsMoved() && part.getEnqueue().getQueueIdsCount() > 0) {
           addArrived(part.getEnqueue().getQueueIds(0), addedBytes(part));
         }
@@ -175,9 +175,9 @@ final class VhostQuota {
   /** The parts of an operation, with those for other shards. */
   private static List<Operation> publishes(Operation operation) {
     if (operation.getTransaction().getOutgoingCount() == 0) {
-      return Transactions.parts(operation);
+      return Operations.parts(operation);
     }
-    List<Operation> all = new ArrayList<>(Transactions.parts(operation));
+    List<Operation> all = new ArrayList<>(Operations.parts(operation));
     for (Outgoing outgoing : operation.getTransaction().getOutgoingList()) {
       all.add(Outbox.operation(outgoing));
     }
@@ -224,7 +224,7 @@ final class VhostQuota {
           || share == null
           || share.account != account
           || share.hasPacketIds
-          || !FifoReleases.frees(part.getAck(), context.definitions().settings(queue.id()))) {
+          || !Operations.frees(part.getAck(), context.definitions().settings(queue.id()))) {
         continue;
       }
       for (int i = 0; i < part.getAck().getPositionsCount(); i++) {

@@ -16,6 +16,7 @@ import java.util.Set;
 final class Watermark {
 
   private final ScheduledQueue queue;
+  private final QueueLeaders leaders;
   private final WatermarkStep step;
   private long requested;
   private long lastAdmitted;
@@ -26,7 +27,8 @@ final class Watermark {
   /** Messages that a bridge gave back, or that were sent on a link that broke. */
   private final Set<Long> redelivered = new HashSet<>();
 
-  Watermark(ScheduledQueue queue) {
+  Watermark(ScheduledQueue queue, QueueLeaders leaders) {
+    this.leaders = leaders;
     this.queue = queue;
     LeaderContext.Options options = queue.context.options();
     this.step = new WatermarkStep(options.watermarkMinStep(), options.watermarkMaxStep());
@@ -46,7 +48,7 @@ final class Watermark {
   long maxUnacked() {
     QueueState state = queue.state();
     long first = state == null ? -1 : state.messages().firstFrom(0);
-    return state == null || first < 0 || !(anyMayBeUnacked() || queue.leaders.isWakingQueues)
+    return state == null || first < 0 || !(anyMayBeUnacked() || leaders.isWakingQueues)
         ? 0
         : Math.max(0, state.deliveryWatermark() - first + 1);
   }
@@ -105,11 +107,11 @@ final class Watermark {
 
   /** Whether a consumer that is not handed over yet may have a message. */
   boolean mayBeUnacked(long position) {
-    return position <= redeliveredUpTo && !queue.leaders.consumersKnown(queue.id());
+    return position <= redeliveredUpTo && !leaders.consumersKnown(queue.id());
   }
 
   boolean anyMayBeUnacked() {
-    return redeliveredUpTo != 0 && !queue.leaders.consumersKnown(queue.id());
+    return redeliveredUpTo != 0 && !leaders.consumersKnown(queue.id());
   }
 
   void onUncountedDelivery(long position) {

@@ -2,7 +2,6 @@ package io.quorate.raftqueue.cluster.balance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.cluster.balance.QueuePlanner.Move;
 import io.quorate.raftqueue.cluster.balance.QueuePlanner.Plan;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -316,7 +315,7 @@ class QueuePlannerTest {
     join();
 
     assertThat(run(QueuePlanner.INTERVALS - 1)).isZero();
-    assertThat(run(1)).isEqualTo(QueuePlanner.MAX_MOVES);
+    assertThat(run(1)).isEqualTo(Move.MAX_IN_PLAN);
     assertThat(moves.get(0).reason()).isEqualTo("node 0 has 133 % of the mean number of queues");
     run(30);
     assertThat(exact()).allSatisfy(shard -> assertThat(shard.queues()).isBetween(125, 165));

@@ -11,12 +11,14 @@ import com.tngtech.archunit.lang.ArchRule;
 import io.quorate.log.v1.Operation;
 import java.util.Set;
 
-/** What Java's visibility cannot express within one package. */
+/** What the packages of the leader cannot express. */
 @AnalyzeClasses(packagesOf = FifoLeader.class, importOptions = ImportOption.DoNotIncludeTests.class)
 class LeaderStructureTest {
 
   private static final Set<String> TRANSITIONS =
       Set.of("add", "remove", "leave", "hold", "takeLetter", "setWithdrawing", "clear");
+  private static final String FACTS_OF_PHASES =
+      ".*(isPurging|anyWithdrawing|Withdrawals.awaitsRetry|isClosing|QueueState.closed)\\(\\)";
   private static final Set<String> REMOVALS =
       Set.of("setDrop", "setAck", "setPurge", "setRetain", "setCloseQueue", "setDeleteQueue");
 
@@ -72,22 +74,20 @@ class LeaderStructureTest {
                           .matches(".*([.]beginTurn\\(boolean\\)|[.]Turn[.]<init>.*)")));
 
   @ArchTest
-  static final ArchRule oneClassDerivesThePhaseOfAQueue =
+  static final ArchRule oneMethodDerivesThePhaseOfAQueue =
       noClasses()
           .that()
           // The agenda looks at queues without a leader, and ShardLeader reacts to their closing.
-          .doNotBelongToAnyOf(Phase.class, Agenda.class, ShardLeader.class)
+          .doNotBelongToAnyOf(Agenda.class, ShardLeader.class)
           .should()
           .accessTargetWhere(
               describe(
                   "is a fact from which a phase follows",
                   access ->
                       !access.getTargetOwner().equals(access.getOriginOwner())
-                          && access
-                              .getTarget()
-                              .getFullName()
-                              .matches(
-                                  ".*(isPurging|anyWithdrawing|Withdrawals.awaitsRetry|isClosing|QueueState.closed)\\(\\)")))
+                          && !Set.of("isIn", "awaitsOwnOperation")
+                              .contains(access.getOrigin().getName())
+                          && access.getTarget().getFullName().matches(FACTS_OF_PHASES)))
           .because("Act says what each phase admits");
 
   @ArchTest
@@ -97,7 +97,7 @@ class LeaderStructureTest {
           .doNotBelongToAnyOf(
               Removals.class,
               // These only leave out positions of an ack, or end letters that have been forwarded.
-              Decisions.class,
+              Operations.class,
               Forwarder.class,
               // These close a queue or cut a stream, in a turn with the lease.
               QueueDeletion.class,

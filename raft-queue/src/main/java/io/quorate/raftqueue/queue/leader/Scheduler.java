@@ -1,0 +1,48 @@
+package io.quorate.raftqueue.queue.leader;
+
+import io.quorate.raftqueue.queue.leader.FailedDecisions.Attempt;
+import java.util.concurrent.TimeUnit;
+
+/** What the queues of one leader share in order to take turns, whatever their types are. */
+abstract class Scheduler {
+
+  final CatalogWaits catalog;
+  final MovingQueues moving = new MovingQueues();
+  final CostMeter costs;
+  final DeliveryTurns turns;
+  private final LeaderContext context;
+
+  Scheduler(LeaderContext context) {
+    this.context = context;
+    this.catalog = new CatalogWaits(context);
+    this.costs = new CostMeter(context);
+    this.turns = new DeliveryTurns(context, this);
+  }
+
+  /** Whether this object still leads its queue. */
+  abstract boolean isCurrent(ScheduledQueue queue);
+
+  /**
+   * Whether the settings of a queue are known, or that it is deleted. The catalog of a new leader
+   * can lag: without its settings, a queue would lose its dead letters.
+   */
+  abstract boolean knows(long queueId);
+
+  /** Whether the handover of consumers has come far enough for deliveries. */
+  abstract boolean isDelivering();
+
+  /** Sets a timer of a queue. One that keeps throwing exceptions is put off. */
+  Timer schedule(ScheduledQueue queue, Runnable task, long delayMs) {
+    return context.schedule(
+        () -> {
+          if (!runUnlessRefused(queue.id(), task)) {
+            schedule(queue, task, TimeUnit.NANOSECONDS.toMillis(FailedDecisions.REFUSAL_NANOS));
+          }
+        },
+        delayMs);
+  }
+
+  boolean runUnlessRefused(long queueId, Runnable task) {
+    return context.failedDecisions().runUnlessRefused(Attempt.ofTimer(queueId), task, context);
+  }
+}
