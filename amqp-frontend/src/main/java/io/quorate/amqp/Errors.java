@@ -19,8 +19,8 @@ import io.quorate.amqp.protocol.MethodType;
 import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.amqp.protocol.ReplyCode;
 import io.quorate.frontend.core.Refusals;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
 
 /**
  * The errors of AMQP 0-9-1: their reply codes, what they close, and their texts. The texts are

@@ -2,10 +2,10 @@ package io.quorate.amqp10;
 
 import io.quorate.amqp10.protocol.DeliveryState;
 import io.quorate.amqp10.protocol.Disposition;
-import io.quorate.frontend.core.AckBatch;
-import io.quorate.frontend.core.AckBatch.Kind;
-import io.quorate.frontend.core.AckSender;
-import io.quorate.frontend.core.Transaction;
+import io.quorate.frontend.core.consuming.AckBatch;
+import io.quorate.frontend.core.consuming.AckBatch.Kind;
+import io.quorate.frontend.core.consuming.AckSender;
+import io.quorate.frontend.core.publishing.Transaction;
 import io.quorate.frontend.message.AddedAnnotations;
 import io.quorate.message.v1.Feedback;
 import io.quorate.raftqueue.api.Broker;

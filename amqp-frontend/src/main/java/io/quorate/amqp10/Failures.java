@@ -3,7 +3,7 @@ package io.quorate.amqp10;
 import io.quorate.amqp10.protocol.Condition;
 import io.quorate.amqp10.protocol.EndpointError;
 import io.quorate.amqp10.protocol.EndpointException;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import org.jspecify.annotations.Nullable;
 
 /** The errors of AMQP 1.0 for the refusals that all protocols share. */

@@ -5,7 +5,7 @@ import io.quorate.amqp10.protocol.Condition;
 import io.quorate.amqp10.protocol.DeliveryState;
 import io.quorate.amqp10.protocol.EndpointException;
 import io.quorate.amqp10.protocol.Transfer;
-import io.quorate.frontend.core.InboundFlowControl;
+import io.quorate.frontend.core.connection.InboundFlowControl;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

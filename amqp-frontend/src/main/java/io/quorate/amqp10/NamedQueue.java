@@ -4,8 +4,8 @@ import io.quorate.amqp10.protocol.Terminus;
 import io.quorate.frontend.core.Refusals;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import java.util.Map;
 import java.util.function.Consumer;
 

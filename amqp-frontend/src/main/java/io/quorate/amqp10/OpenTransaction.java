@@ -1,7 +1,7 @@
 package io.quorate.amqp10;
 
 import com.google.protobuf.ByteString;
-import io.quorate.frontend.core.Transaction;
+import io.quorate.frontend.core.publishing.Transaction;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -4,8 +4,8 @@ import io.quorate.amqp10.protocol.Attach;
 import io.quorate.amqp10.protocol.Condition;
 import io.quorate.amqp10.protocol.EndpointException;
 import io.quorate.frontend.message.Amqp10Message;
-import io.quorate.raftqueue.api.AnswerPendingException;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.rights.AnswerPendingException;
 import java.util.ArrayDeque;
 import java.util.Objects;
 

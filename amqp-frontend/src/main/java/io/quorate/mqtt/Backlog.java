@@ -1,7 +1,7 @@
 package io.quorate.mqtt;
 
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.stats.QueueStats;
 
 /**
  * How far a client is behind with a queue that has messages of QoS 0 for it. A length limit on the

@@ -1,17 +1,17 @@
 package io.quorate.mqtt;
 
-import io.quorate.frontend.core.ProtocolQueues;
 import io.quorate.frontend.core.Refusals;
+import io.quorate.frontend.core.connection.ProtocolQueues;
 import io.quorate.mqtt.protocol.MqttException;
 import io.quorate.mqtt.protocol.ReasonCode;
-import io.quorate.raftqueue.api.ConsumerHandle;
-import io.quorate.raftqueue.api.ConsumerOptions;
-import io.quorate.raftqueue.api.InternalQueues;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.access.QueueDeclarations.Declared;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
+import io.quorate.raftqueue.api.catalog.InternalQueues;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.message.ConsumerHandle;
+import io.quorate.raftqueue.api.message.ConsumerOptions;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

@@ -1,8 +1,8 @@
 package io.quorate.mqtt;
 
-import io.quorate.frontend.core.AckBatch;
-import io.quorate.frontend.core.AckSender;
-import io.quorate.frontend.core.DropReason;
+import io.quorate.frontend.core.consuming.AckBatch;
+import io.quorate.frontend.core.consuming.AckSender;
+import io.quorate.frontend.core.metrics.DropReason;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.frontend.message.MqttFormat;
 import io.quorate.message.v1.Delivery;
@@ -16,10 +16,10 @@ import io.quorate.mqtt.protocol.Property;
 import io.quorate.mqtt.protocol.Publish;
 import io.quorate.mqtt.protocol.ReasonCode;
 import io.quorate.mqtt.protocol.Topics;
-import io.quorate.raftqueue.api.AnswerPendingException;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.rights.AnswerPendingException;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Iterator;

@@ -2,7 +2,7 @@ package io.quorate.mqtt;
 
 import io.quorate.mqtt.protocol.MqttException;
 import io.quorate.mqtt.protocol.ReasonCode;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import org.jspecify.annotations.Nullable;
 
 /** The reason codes of MQTT for the refusals that all protocols share. */

@@ -1,13 +1,13 @@
 package io.quorate.mqtt;
 
-import io.quorate.frontend.core.ProtocolQueues;
+import io.quorate.frontend.core.connection.ProtocolQueues;
 import io.quorate.frontend.message.MqttFormat;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.Completion;
-import io.quorate.raftqueue.api.Outcome;
-import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.RetainedExchange;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.message.Completion;
+import io.quorate.raftqueue.api.message.Outcome;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

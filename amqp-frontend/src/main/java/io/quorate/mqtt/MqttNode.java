@@ -1,6 +1,6 @@
 package io.quorate.mqtt;
 
-import io.quorate.frontend.core.FrontendContext;
+import io.quorate.frontend.core.connection.FrontendContext;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 

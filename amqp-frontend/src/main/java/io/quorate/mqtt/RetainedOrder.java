@@ -1,6 +1,6 @@
 package io.quorate.mqtt;
 
-import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,16 +1,16 @@
 package io.quorate.mqtt;
 
-import io.quorate.frontend.core.ConnectionUser;
-import io.quorate.frontend.core.FrontendContext;
+import io.quorate.frontend.core.connection.ConnectionUser;
+import io.quorate.frontend.core.connection.FrontendContext;
 import io.quorate.frontend.message.MqttFormat;
 import io.quorate.mqtt.protocol.Topics;
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.PeekOptions;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRole;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.access.Access;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.message.PeekOptions;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.quorate.mqtt;
 
 import io.quorate.mqtt.protocol.MqttException;
 import io.quorate.mqtt.protocol.ReasonCode;
-import io.quorate.raftqueue.api.ConsumerOptions;
-import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.message.ConsumerOptions;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Consumes the queue of a session, and takes over from an earlier connection of the client, which
  * ends. Or consumes the queue of a shared subscription, together with others.
  */
-final class SessionConsumer extends io.quorate.frontend.core.Subscription {
+final class SessionConsumer extends io.quorate.frontend.core.consuming.Subscription {
 
   private final MqttConnection connection;
   private final Deliveries deliveries;

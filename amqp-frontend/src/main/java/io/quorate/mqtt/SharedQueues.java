@@ -1,16 +1,16 @@
 package io.quorate.mqtt;
 
-import io.quorate.frontend.core.ProtocolQueues;
+import io.quorate.frontend.core.connection.ProtocolQueues;
 import io.quorate.mqtt.protocol.Topics;
-import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.DeleteCondition;
-import io.quorate.raftqueue.api.InternalQueues;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.access.ExclusiveAccess;
 import io.quorate.raftqueue.api.access.QueueDeclarations.Declared;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.InternalQueues;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.message.DeleteCondition;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;

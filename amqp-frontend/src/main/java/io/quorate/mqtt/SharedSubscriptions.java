@@ -2,9 +2,9 @@ package io.quorate.mqtt;
 
 import io.quorate.frontend.core.Refusals;
 import io.quorate.mqtt.protocol.Topics;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

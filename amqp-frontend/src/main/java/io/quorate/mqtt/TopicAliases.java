@@ -1,6 +1,6 @@
 package io.quorate.mqtt;
 
-import io.quorate.frontend.core.KeptMemory;
+import io.quorate.frontend.core.socket.KeptMemory;
 import io.quorate.frontend.message.DecodedSize;
 import io.quorate.mqtt.protocol.MqttException;
 import io.quorate.mqtt.protocol.Property;

@@ -1,17 +1,17 @@
 package io.quorate.stomp;
 
-import io.quorate.frontend.core.AckBatch.Kind;
-import io.quorate.frontend.core.AckSender;
 import io.quorate.frontend.core.Refusals;
-import io.quorate.frontend.core.Transaction;
-import io.quorate.frontend.core.Transaction.HeldAck;
-import io.quorate.frontend.core.UnackedDeliveries;
+import io.quorate.frontend.core.consuming.AckBatch.Kind;
+import io.quorate.frontend.core.consuming.AckSender;
+import io.quorate.frontend.core.publishing.Transaction;
+import io.quorate.frontend.core.publishing.Transaction.HeldAck;
+import io.quorate.frontend.core.publishing.UnackedDeliveries;
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.StompFormat;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.stomp.Frame.Version;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

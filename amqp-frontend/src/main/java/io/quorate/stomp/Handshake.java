@@ -1,11 +1,11 @@
 package io.quorate.stomp;
 
 import com.google.protobuf.ByteString;
-import io.quorate.frontend.core.ClientEndpoint;
-import io.quorate.frontend.core.ClientLogin;
-import io.quorate.frontend.core.Peer;
+import io.quorate.frontend.core.connection.ClientEndpoint;
+import io.quorate.frontend.core.connection.ClientLogin;
+import io.quorate.frontend.core.socket.Peer;
 import io.quorate.frontend.wire.OctetText;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.stomp.Frame.Version;
 import java.util.LinkedHashMap;
 import java.util.List;

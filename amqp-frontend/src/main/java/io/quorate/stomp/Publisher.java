@@ -1,17 +1,17 @@
 package io.quorate.stomp;
 
-import io.quorate.frontend.core.DropReason;
-import io.quorate.frontend.core.FrontendMetrics;
-import io.quorate.frontend.core.NeededRights;
-import io.quorate.frontend.core.Publishing;
-import io.quorate.frontend.core.Transaction.HeldMessage;
+import io.quorate.frontend.core.metrics.DropReason;
+import io.quorate.frontend.core.metrics.FrontendMetrics;
+import io.quorate.frontend.core.publishing.Publishing;
+import io.quorate.frontend.core.publishing.Transaction.HeldMessage;
+import io.quorate.frontend.core.routing.NeededRights;
 import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.frontend.message.StompFormat;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.Outcome;
-import io.quorate.raftqueue.api.PublishOptions;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.message.Outcome;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

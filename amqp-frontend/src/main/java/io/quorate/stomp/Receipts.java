@@ -1,7 +1,7 @@
 package io.quorate.stomp;
 
 import com.google.protobuf.ByteString;
-import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.message.Outcome;
 import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

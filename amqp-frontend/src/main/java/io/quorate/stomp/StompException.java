@@ -1,6 +1,6 @@
 package io.quorate.stomp;
 
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.Locale;
 
 /** The content of an ERROR frame. Its texts are RabbitMQ's where it has one. */

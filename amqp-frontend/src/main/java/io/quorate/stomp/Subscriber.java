@@ -1,12 +1,12 @@
 package io.quorate.stomp;
 
-import io.quorate.frontend.core.StreamOptions;
-import io.quorate.frontend.core.Subscription;
-import io.quorate.frontend.core.UnackedDeliveries;
+import io.quorate.frontend.core.consuming.StreamOptions;
+import io.quorate.frontend.core.consuming.Subscription;
+import io.quorate.frontend.core.publishing.UnackedDeliveries;
 import io.quorate.frontend.message.StompFormat;
-import io.quorate.raftqueue.api.ConsumerOptions;
-import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.message.ConsumerOptions;
 import java.util.Date;
 import java.util.HashMap;
 import java.util.List;

@@ -2,12 +2,12 @@ package io.quorate.stomp;
 
 import com.google.protobuf.ByteString;
 import io.quorate.frontend.message.StompFormat;
-import io.quorate.raftqueue.api.BindingDefinition;
-import io.quorate.raftqueue.api.DeleteCondition;
-import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.access.QueueDeclarations.Declared;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.message.DeleteCondition;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

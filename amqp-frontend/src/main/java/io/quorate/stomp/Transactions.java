@@ -1,8 +1,8 @@
 package io.quorate.stomp;
 
-import io.quorate.frontend.core.DropReason;
-import io.quorate.frontend.core.Publishing;
-import io.quorate.frontend.core.Transaction;
+import io.quorate.frontend.core.metrics.DropReason;
+import io.quorate.frontend.core.publishing.Publishing;
+import io.quorate.frontend.core.publishing.Transaction;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

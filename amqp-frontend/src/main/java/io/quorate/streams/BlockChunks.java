@@ -2,8 +2,8 @@ package io.quorate.streams;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.quorate.frontend.core.CostlyWork;
-import io.quorate.frontend.core.QueueTransformation;
+import io.quorate.frontend.core.connection.CostlyWork;
+import io.quorate.frontend.core.consuming.QueueTransformation;
 import io.quorate.frontend.message.StreamEntries;
 import io.quorate.frontend.message.StreamRecords;
 import io.quorate.frontend.wire.ByteArrayWriter;

@@ -1,12 +1,12 @@
 package io.quorate.streams;
 
-import io.quorate.frontend.core.CostlyWork;
-import io.quorate.frontend.core.QueueTransformation;
 import io.quorate.frontend.core.Refusals;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.ReaderHalt;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.frontend.core.connection.CostlyWork;
+import io.quorate.frontend.core.consuming.QueueTransformation;
 import io.quorate.raftqueue.api.admin.ClientConnections.StreamSubscription;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.message.ReaderHalt;
 import io.quorate.raftqueue.api.stream.StreamBlock;
 import io.quorate.raftqueue.api.stream.StreamCursor;
 import io.quorate.raftqueue.api.stream.StreamFilter;

@@ -1,6 +1,6 @@
 package io.quorate.streams;
 
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.streams.protocol.Code;
 import io.quorate.streams.protocol.FrameException;
 import org.jspecify.annotations.Nullable;

@@ -1,11 +1,11 @@
 package io.quorate.streams;
 
 import io.quorate.frontend.core.AmqpSettings;
-import io.quorate.frontend.core.ClientEndpoint;
-import io.quorate.frontend.core.ClientLogin;
-import io.quorate.frontend.core.ClientProperties;
-import io.quorate.frontend.core.ServerProperties;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.frontend.core.connection.ClientEndpoint;
+import io.quorate.frontend.core.connection.ClientLogin;
+import io.quorate.frontend.core.connection.ClientProperties;
+import io.quorate.frontend.core.connection.ServerProperties;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.streams.protocol.Code;
 import io.quorate.streams.protocol.Command;

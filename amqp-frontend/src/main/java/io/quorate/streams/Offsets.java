@@ -1,9 +1,9 @@
 package io.quorate.streams;
 
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.Streams;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.message.Streams;
 import io.quorate.raftqueue.api.stream.StreamCursor;
 import io.quorate.raftqueue.api.stream.StreamFilter;
 import io.quorate.raftqueue.api.stream.StreamRead;

@@ -1,9 +1,9 @@
 package io.quorate.streams;
 
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.Streams;
 import io.quorate.raftqueue.api.admin.ClientConnections.StreamPublisher;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.message.Streams;
 import io.quorate.streams.protocol.Code;
 import io.quorate.streams.protocol.FieldReader;
 import java.util.ArrayList;

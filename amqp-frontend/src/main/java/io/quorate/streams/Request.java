@@ -1,7 +1,7 @@
 package io.quorate.streams;
 
 import io.quorate.frontend.core.Refusals;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.streams.protocol.Code;
 import io.quorate.streams.protocol.Command;
 import io.quorate.streams.protocol.FrameWriter;

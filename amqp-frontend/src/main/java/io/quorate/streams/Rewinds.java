@@ -2,7 +2,7 @@ package io.quorate.streams;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.stream.StreamStart;
 import java.util.Map;
 import java.util.OptionalLong;

@@ -1,11 +1,11 @@
 package io.quorate.streams;
 
-import io.quorate.frontend.core.ConsumerRoom;
-import io.quorate.raftqueue.api.ConsumerHandle;
-import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.frontend.core.connection.ConsumerRoom;
 import io.quorate.raftqueue.api.access.SuperStreams;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
 import io.quorate.raftqueue.api.admin.ClientConnections.StreamSubscription;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.message.ConsumerHandle;
 import io.quorate.raftqueue.api.stream.GroupMember;
 import io.quorate.raftqueue.api.stream.StreamFilter;
 import io.quorate.raftqueue.api.stream.StreamStart;

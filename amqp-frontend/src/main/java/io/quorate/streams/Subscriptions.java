@@ -1,8 +1,8 @@
 package io.quorate.streams;
 
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.admin.ClientConnections.StreamSubscription;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.stream.StreamStart;
 import io.quorate.streams.protocol.Code;
 import io.quorate.streams.protocol.Command;

@@ -2,11 +2,11 @@ package io.quorate.streams;
 
 import io.quorate.frontend.wire.OctetText;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.DeleteCondition;
-import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.raftqueue.api.access.SuperStreams;
 import io.quorate.raftqueue.api.access.VhostOperations;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.message.DeleteCondition;
 import io.quorate.streams.protocol.Code;
 import io.quorate.streams.protocol.FrameWriter;
 import java.util.LinkedHashMap;

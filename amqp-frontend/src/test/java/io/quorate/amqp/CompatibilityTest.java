@@ -24,7 +24,7 @@ import io.quorate.amqp.protocol.method.QueueDeleteOk;
 import io.quorate.frontend.server.RawClient;
 import io.quorate.frontend.server.SharedBroker;
 import io.quorate.frontend.server.TestBroker;
-import io.quorate.raftqueue.api.QueueArgument;
+import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.catalog.QueueArguments;
 import io.quorate.raftqueue.catalog.routing.ExchangeType;
 import java.io.IOException;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.amqp.protocol.ProtocolException;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -10,7 +10,7 @@ import com.rabbitmq.client.GetResponse;
 import io.quorate.amqp.protocol.method.ConnectionClose;
 import io.quorate.amqp.protocol.method.QueueDeclare;
 import io.quorate.frontend.server.RawClient;
-import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;

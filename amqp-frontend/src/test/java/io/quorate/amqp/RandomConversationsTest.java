@@ -14,7 +14,7 @@ import io.netty.util.ResourceLeakDetector;
 import io.quorate.frontend.server.RawClient;
 import io.quorate.frontend.server.SharedBroker;
 import io.quorate.frontend.server.TestBroker;
-import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;

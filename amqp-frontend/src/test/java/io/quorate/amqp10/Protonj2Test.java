@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.frontend.server.SharedBroker;
 import io.quorate.frontend.server.TestBroker;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.Permissions;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.pattern.NamePattern;
+import io.quorate.raftqueue.api.rights.Permissions;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;

@@ -13,7 +13,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import io.quorate.frontend.core.ProtocolQueues;
+import io.quorate.frontend.core.connection.ProtocolQueues;
 import io.quorate.raftqueue.api.Broker;
 import java.util.Set;
 

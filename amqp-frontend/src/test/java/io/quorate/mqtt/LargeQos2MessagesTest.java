@@ -7,7 +7,7 @@ import com.rabbitmq.client.Connection;
 import io.quorate.frontend.server.FrontendServer;
 import io.quorate.frontend.server.TestBroker;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;

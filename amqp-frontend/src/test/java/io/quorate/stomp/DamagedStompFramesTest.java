@@ -8,7 +8,7 @@ import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.frontend.message.StompFormat;
 import io.quorate.frontend.wire.ByteArrayWriter;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.stomp.Frame.Version;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;

@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import com.sun.management.ThreadMXBean;
-import io.quorate.frontend.core.FrontendContext;
+import io.quorate.frontend.core.connection.FrontendContext;
 import io.quorate.streams.protocol.Code;
 import io.quorate.streams.protocol.Command;
 import java.lang.management.ManagementFactory;

@@ -1,12 +1,12 @@
 package io.quorate.streams;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.quorate.frontend.core.ClientSocket;
-import io.quorate.frontend.core.FrontendContext;
-import io.quorate.frontend.core.FrontendMetrics;
-import io.quorate.frontend.core.Monitoring;
-import io.quorate.frontend.core.Peer;
-import io.quorate.frontend.core.UsageCounts;
+import io.quorate.frontend.core.connection.FrontendContext;
+import io.quorate.frontend.core.connection.UsageCounts;
+import io.quorate.frontend.core.events.Monitoring;
+import io.quorate.frontend.core.metrics.FrontendMetrics;
+import io.quorate.frontend.core.socket.ClientSocket;
+import io.quorate.frontend.core.socket.Peer;
 import io.quorate.frontend.transform.Transformations;
 import io.quorate.frontend.wire.ByteArrayWriter;
 import io.quorate.frontend.wire.WireWriter;

@@ -4,11 +4,11 @@ import static io.quorate.streams.Frames.entry;
 import static io.quorate.streams.Frames.frame;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.Login;
-import io.quorate.raftqueue.api.Permissions;
-import io.quorate.raftqueue.api.ReaderHalt;
-import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.login.Login;
+import io.quorate.raftqueue.api.message.ReaderHalt;
 import io.quorate.raftqueue.api.pattern.NamePattern;
+import io.quorate.raftqueue.api.rights.Permissions;
 import io.quorate.raftqueue.api.stream.GroupMember;
 import java.nio.ByteBuffer;
 import java.util.HashMap;

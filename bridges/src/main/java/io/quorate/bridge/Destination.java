@@ -1,7 +1,7 @@
 package io.quorate.bridge;
 
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

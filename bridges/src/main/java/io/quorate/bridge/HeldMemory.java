@@ -1,6 +1,6 @@
 package io.quorate.bridge;
 
-import io.quorate.raftqueue.api.MemoryPool;
+import io.quorate.raftqueue.api.memory.MemoryPool;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,8 +1,8 @@
 package io.quorate.bridge;
 
 import io.quorate.bridge.net.BridgeUri;
-import io.quorate.raftqueue.api.ParameterDefinition;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,9 +1,9 @@
 package io.quorate.bridge;
 
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.admin.Bridges;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,9 +1,9 @@
 package io.quorate.bridge;
 
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.ParameterDefinition;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

@@ -1,13 +1,13 @@
 package io.quorate.bridge;
 
 import io.quorate.frontend.core.AmqpSettings;
-import io.quorate.frontend.core.Purpose;
+import io.quorate.frontend.core.routing.Purpose;
 import io.quorate.frontend.message.Amqp10Message;
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import java.util.List;
 
 /**

@@ -1,6 +1,6 @@
 package io.quorate.bridge;
 
-import io.quorate.frontend.core.StreamOptions;
+import io.quorate.frontend.core.consuming.StreamOptions;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.stream.StreamAge;
 import java.time.Instant;

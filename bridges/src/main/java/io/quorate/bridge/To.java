@@ -1,10 +1,10 @@
 package io.quorate.bridge;
 
 import io.quorate.bridge.net.BridgeUri;
-import io.quorate.frontend.core.Purpose;
+import io.quorate.frontend.core.routing.Purpose;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -1,7 +1,7 @@
 package io.quorate.bridge;
 
 import io.quorate.bridge.BridgeSpec.Options;
-import io.quorate.frontend.core.StreamOptions;
+import io.quorate.frontend.core.consuming.StreamOptions;
 import io.quorate.raftqueue.api.admin.Bridges.State;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -1,7 +1,7 @@
 package io.quorate.bridge;
 
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.TransitQueue;
+import io.quorate.raftqueue.api.catalog.TransitQueue;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 

@@ -3,7 +3,7 @@ package io.quorate.bridge;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.MemoryPool;
+import io.quorate.raftqueue.api.memory.MemoryPool;
 import org.junit.jupiter.api.Test;
 
 class HeldMemoryTest {

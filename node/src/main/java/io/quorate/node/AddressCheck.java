@@ -5,7 +5,7 @@ import io.quorate.node.config.NodeAddress;
 import io.quorate.node.config.NodeSettings;
 import io.quorate.node.lifecycle.ExitCode;
 import io.quorate.node.lifecycle.StartException;
-import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -10,7 +10,7 @@ import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.legacy.StoreMigration;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ratis.GroupFounder;
-import io.quorate.raftqueue.raft.ratis.RatisConfig;
+import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,7 +6,7 @@ import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;
 import io.quorate.node.lifecycle.ExitCode;
 import io.quorate.node.lifecycle.StartException;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.api.system.TextFile;
 import java.io.IOException;

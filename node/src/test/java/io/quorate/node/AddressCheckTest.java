@@ -3,7 +3,7 @@ package io.quorate.node;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.node.config.Configuration;
-import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.cluster.Membership;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

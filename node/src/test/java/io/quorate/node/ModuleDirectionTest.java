@@ -18,7 +18,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.quorate.amqp.protocol.MethodCodec;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.system.TextFile;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -204,6 +204,42 @@ class ModuleDirectionTest {
                           && call.getName().equals("route")))
           .because(
               "an old catalog misses queues; the classes of the second list only look at a route");
+
+  @ArchTest
+  static final ArchRule oneClassDerivesTheRoleOfAQueue =
+      noClasses()
+          .that(
+              not(
+                  named(
+                      "QueueRole",
+                      // These need the name of the source, or of the deleted queue.
+                      "QueueDefinition",
+                      "Catalog",
+                      "Access",
+                      "QueueDeclarations",
+                      "QueueCommands",
+                      "QueueTable",
+                      "QueueTransformation",
+                      "Transits")))
+          .should()
+          .accessTargetWhere(
+              DescribedPredicate.describe(
+                  "recognizes a special queue",
+                  call ->
+                      !call.getOriginOwner().equals(call.getTargetOwner())
+                          && named("TransitQueue", "Remnant").test(call.getTargetOwner())
+                          && List.of("source", "isEndMarker", "formerName")
+                              .contains(call.getName())))
+          .because("the table in QueueRole says what each role allows");
+
+  @ArchTest
+  static final ArchRule onlyAnOperationDecidesWhatItsCallsAudit =
+      noClasses()
+          .that()
+          .resideInAnyPackage("io.quorate.admin.grpc..", "io.quorate.admin.http..")
+          .should()
+          .dependOnClassesThat(named("AuditLog"))
+          .because("gRPC and HTTP must not disagree about changes and secrets");
 
   /** A node serves only from one level on, so no queue, frontend or bridge has older branches. */
   @ArchTest

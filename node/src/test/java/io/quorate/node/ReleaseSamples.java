@@ -1,6 +1,6 @@
 package io.quorate.node;
 
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.cluster.Release;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,8 +3,8 @@ package io.quorate.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.raftqueue.api.InternalQueues;
-import io.quorate.raftqueue.api.TransitQueue;
+import io.quorate.raftqueue.api.catalog.InternalQueues;
+import io.quorate.raftqueue.api.catalog.TransitQueue;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.SocketTimeoutException;

@@ -10,7 +10,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.LongString;
 import io.quorate.admin.cli.Quorate;
-import io.quorate.raftqueue.api.QueueArgument;
+import io.quorate.raftqueue.api.catalog.QueueArgument;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;

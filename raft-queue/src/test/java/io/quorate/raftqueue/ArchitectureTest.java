@@ -35,7 +35,8 @@ class ArchitectureTest {
   private static final String[] PURE = {
     MODULE + "operation",
     MODULE + "queue",
-    MODULE + "queue.leader",
+    MODULE + "queue.leader..",
+    MODULE + "digest",
     MODULE + "queue.storage",
     MODULE + "stream",
     MODULE + "catalog",

@@ -2,10 +2,10 @@ package io.quorate.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.Permissions;
-import io.quorate.raftqueue.api.UserDefinition;
-import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.rights.Permissions;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -9,7 +9,7 @@ import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.system.TextFile;
 import io.quorate.raftqueue.api.tls.ClientTls;
 import io.quorate.raftqueue.api.tls.ClusterKey;

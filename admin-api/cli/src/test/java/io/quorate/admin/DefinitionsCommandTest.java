@@ -9,7 +9,7 @@ import io.quorate.admin.definitions.CatalogBroker;
 import io.quorate.admin.grpc.AdminServer;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.Services;
-import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;

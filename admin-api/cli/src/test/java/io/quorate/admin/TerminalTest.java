@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.admin.cli.Quorate;
 import io.quorate.admin.cli.Terminal;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

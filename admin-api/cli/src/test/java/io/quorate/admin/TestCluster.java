@@ -6,7 +6,7 @@ import io.quorate.admin.definitions.AcceptingBridges;
 import io.quorate.admin.grpc.AdminServer;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.Services;
-import io.quorate.raftqueue.api.Messages;
+import io.quorate.raftqueue.api.message.Messages;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.io.IOException;
 import java.io.PrintWriter;

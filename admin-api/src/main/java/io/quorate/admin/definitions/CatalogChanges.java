@@ -1,12 +1,12 @@
 package io.quorate.admin.definitions;
 
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.CatalogResult;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
-import io.quorate.raftqueue.api.UserDefinition;
-import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.CatalogResult;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

@@ -1,7 +1,7 @@
 package io.quorate.admin.definitions;
 
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 

@@ -1,17 +1,17 @@
 package io.quorate.admin.definitions;
 
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.CatalogResult;
-import io.quorate.raftqueue.api.ParameterDefinition;
-import io.quorate.raftqueue.api.PolicyDefinition;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
-import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.access.ExclusiveAccess;
 import io.quorate.raftqueue.api.admin.Bridges;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.CatalogResult;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.system.PlainText;
 import java.io.IOException;
 import java.io.Reader;

@@ -1,6 +1,6 @@
 package io.quorate.admin.definitions;
 
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.system.TextFile;
 
 /** Decodes a file with definitions. A replaced byte would give a queue or a user another name. */

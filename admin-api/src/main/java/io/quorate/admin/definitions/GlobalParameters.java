@@ -1,8 +1,8 @@
 package io.quorate.admin.definitions;
 
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.ParameterDefinition;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;

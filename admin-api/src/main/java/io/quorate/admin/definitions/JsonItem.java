@@ -160,7 +160,7 @@ public record JsonItem(JsonObject json) {
     return Map.copyOf(limits);
   }
 
-  /** The object as an AMQP table, see {@link io.quorate.raftqueue.api.CatalogChange}. */
+  /** The object as an AMQP table, see {@link io.quorate.raftqueue.api.catalog.CatalogChange}. */
   public Map<String, Object> table() {
     Map<String, @Nullable Object> table = new LinkedHashMap<>();
     json.asMap().forEach((name, value) -> table.put(name, value(value)));

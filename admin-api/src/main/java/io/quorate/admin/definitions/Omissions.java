@@ -1,10 +1,10 @@
 package io.quorate.admin.definitions;
 
 import io.quorate.admin.definitions.Definition.Resource;
-import io.quorate.raftqueue.api.BindingDefinition;
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

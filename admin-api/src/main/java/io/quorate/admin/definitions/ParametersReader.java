@@ -1,10 +1,10 @@
 package io.quorate.admin.definitions;
 
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.ParameterDefinition;
-import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.admin.Bridges;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

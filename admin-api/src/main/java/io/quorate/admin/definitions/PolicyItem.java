@@ -1,6 +1,6 @@
 package io.quorate.admin.definitions;
 
-import io.quorate.raftqueue.api.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;

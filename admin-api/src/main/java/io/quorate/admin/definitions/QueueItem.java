@@ -1,6 +1,6 @@
 package io.quorate.admin.definitions;
 
-import io.quorate.raftqueue.api.ExtraRoom;
+import io.quorate.raftqueue.api.catalog.ExtraRoom;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;

@@ -1,7 +1,7 @@
 package io.quorate.admin.definitions;
 
-import io.quorate.raftqueue.api.Catalog.Tie;
-import io.quorate.raftqueue.api.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.Catalog.Tie;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

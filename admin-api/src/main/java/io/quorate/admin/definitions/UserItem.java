@@ -1,8 +1,8 @@
 package io.quorate.admin.definitions;
 
 import com.google.protobuf.ByteString;
-import io.quorate.raftqueue.api.PasswordHash;
-import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.rights.PasswordHash;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;

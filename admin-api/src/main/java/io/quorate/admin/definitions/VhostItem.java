@@ -1,6 +1,6 @@
 package io.quorate.admin.definitions;
 
-import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
 
 /** A virtual host as RabbitMQ's JSON has it, in a file or in a request. */
 public record VhostItem(JsonItem item) {

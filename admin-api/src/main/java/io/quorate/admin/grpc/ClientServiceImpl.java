@@ -17,7 +17,7 @@ import io.quorate.admin.v1.ListConnectionsResponse;
 import io.quorate.admin.v1.ListConsumersRequest;
 import io.quorate.admin.v1.ListConsumersResponse;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;

@@ -16,7 +16,7 @@ import io.quorate.admin.v1.ImportCounts;
 import io.quorate.admin.v1.ImportDefinitionsRequest;
 import io.quorate.admin.v1.ImportDefinitionsResponse;
 import io.quorate.admin.v1.ImportProgress;
-import io.quorate.raftqueue.api.MemoryBudget;
+import io.quorate.raftqueue.api.memory.MemoryBudget;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
 import java.io.StringReader;

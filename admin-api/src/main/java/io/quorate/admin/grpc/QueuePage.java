@@ -4,7 +4,7 @@ import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.QueueFilter;
 import io.quorate.admin.v1.ListQueuesRequest;
 import io.quorate.admin.v1.ListQueuesResponse;
-import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.ArrayList;
 import java.util.List;

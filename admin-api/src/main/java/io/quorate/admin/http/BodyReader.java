@@ -2,7 +2,7 @@ package io.quorate.admin.http;
 
 import io.netty.handler.codec.DecoderException;
 import io.quorate.admin.service.CallMemory;
-import io.quorate.raftqueue.api.MemoryBudget;
+import io.quorate.raftqueue.api.memory.MemoryBudget;
 import io.vertx.core.Context;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;

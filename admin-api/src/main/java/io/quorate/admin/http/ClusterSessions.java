@@ -10,7 +10,7 @@ import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.NodeReports.Kind;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

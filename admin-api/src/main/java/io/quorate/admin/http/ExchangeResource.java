@@ -3,7 +3,7 @@ package io.quorate.admin.http;
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Traffic;
-import io.quorate.raftqueue.api.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

@@ -9,7 +9,7 @@ import io.quorate.admin.service.Json;
 import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
-import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

@@ -2,10 +2,10 @@ package io.quorate.admin.http;
 
 import io.quorate.admin.service.NodeReports;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.ClusterStatus.Group;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;

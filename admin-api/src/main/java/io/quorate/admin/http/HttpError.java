@@ -1,7 +1,7 @@
 package io.quorate.admin.http;
 
 import io.quorate.admin.service.LoginRefusedException;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;

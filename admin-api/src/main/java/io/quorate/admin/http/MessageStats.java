@@ -1,19 +1,19 @@
 package io.quorate.admin.http;
 
-import static io.quorate.raftqueue.api.MessageEvent.ACK;
-import static io.quorate.raftqueue.api.MessageEvent.DELIVER;
-import static io.quorate.raftqueue.api.MessageEvent.DELIVER_NO_ACK;
-import static io.quorate.raftqueue.api.MessageEvent.GET;
-import static io.quorate.raftqueue.api.MessageEvent.GET_EMPTY;
-import static io.quorate.raftqueue.api.MessageEvent.GET_NO_ACK;
-import static io.quorate.raftqueue.api.MessageEvent.PUBLISH;
-import static io.quorate.raftqueue.api.MessageEvent.REDELIVER;
+import static io.quorate.raftqueue.api.stats.MessageEvent.ACK;
+import static io.quorate.raftqueue.api.stats.MessageEvent.DELIVER;
+import static io.quorate.raftqueue.api.stats.MessageEvent.DELIVER_NO_ACK;
+import static io.quorate.raftqueue.api.stats.MessageEvent.GET;
+import static io.quorate.raftqueue.api.stats.MessageEvent.GET_EMPTY;
+import static io.quorate.raftqueue.api.stats.MessageEvent.GET_NO_ACK;
+import static io.quorate.raftqueue.api.stats.MessageEvent.PUBLISH;
+import static io.quorate.raftqueue.api.stats.MessageEvent.REDELIVER;
 
 import io.quorate.admin.service.Traffic;
 import io.quorate.admin.service.Traffic.Count;
-import io.quorate.raftqueue.api.MessageEvent;
-import io.quorate.raftqueue.api.QueueDetails;
-import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.stats.MessageEvent;
+import io.quorate.raftqueue.api.stats.QueueDetails;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

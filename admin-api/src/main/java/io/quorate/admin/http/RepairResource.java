@@ -4,7 +4,7 @@ import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.QueueRepairs;
 import io.quorate.admin.service.Services;
-import io.quorate.raftqueue.api.Repair;
+import io.quorate.raftqueue.api.message.Repair;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

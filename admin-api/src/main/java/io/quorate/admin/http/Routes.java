@@ -9,7 +9,7 @@ import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.MigrationControl;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
-import io.quorate.raftqueue.api.SignOn;
+import io.quorate.raftqueue.api.login.SignOn;
 import io.quorate.raftqueue.api.tls.ServerTls;
 import io.vertx.core.http.HttpMethod;
 import java.util.ArrayList;

@@ -7,7 +7,7 @@ import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Right;
-import io.quorate.raftqueue.api.SignOn;
+import io.quorate.raftqueue.api.login.SignOn;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Base64;

@@ -2,11 +2,11 @@ package io.quorate.admin.http;
 
 import io.quorate.admin.service.LoginRefusedException;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.Login;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.SignOn;
-import io.quorate.raftqueue.api.SignOn.Grant;
-import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.login.Login;
+import io.quorate.raftqueue.api.login.SignOn;
+import io.quorate.raftqueue.api.login.SignOn.Grant;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 

@@ -3,7 +3,7 @@ package io.quorate.admin.http;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ServerChannel;
 import io.quorate.admin.BoundedServerChannel;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.tls.ServerTls;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;

@@ -1,7 +1,7 @@
 package io.quorate.admin.service;
 
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;

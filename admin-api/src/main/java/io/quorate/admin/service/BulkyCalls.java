@@ -1,6 +1,6 @@
 package io.quorate.admin.service;
 
-import io.quorate.raftqueue.api.MemoryPool;
+import io.quorate.raftqueue.api.memory.MemoryPool;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;

@@ -1,8 +1,8 @@
 package io.quorate.admin.service;
 
-import io.quorate.raftqueue.api.MemoryBudget;
-import io.quorate.raftqueue.api.MemoryPool;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.memory.MemoryBudget;
+import io.quorate.raftqueue.api.memory.MemoryPool;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;

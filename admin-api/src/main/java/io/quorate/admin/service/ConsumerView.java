@@ -1,11 +1,11 @@
 package io.quorate.admin.service;
 
-import io.quorate.raftqueue.api.ConsumerOptions;
-import io.quorate.raftqueue.api.QueueSettings;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientChannel;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
 import io.quorate.raftqueue.api.admin.ClientConnections.StreamSubscription;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.message.ConsumerOptions;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -3,9 +3,9 @@ package io.quorate.admin.service;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.quorate.admin.service.NodeReports.Reporter;
-import io.quorate.raftqueue.api.MessageCounts;
 import io.quorate.raftqueue.api.admin.ClientConnections;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
+import io.quorate.raftqueue.api.stats.MessageCounts;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,11 +1,11 @@
 package io.quorate.admin.service;
 
 import io.quorate.admin.service.QueueStatsCollector.Figures;
-import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.admin.Migrations;
 import io.quorate.raftqueue.api.admin.Migrations.Crossing;
 import io.quorate.raftqueue.api.admin.Migrations.Reading;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

@@ -2,10 +2,10 @@ package io.quorate.admin.service;
 
 import io.quorate.admin.definitions.CatalogChanges;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.PolicyDefinition;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

@@ -2,13 +2,13 @@ package io.quorate.admin.service;
 
 import io.quorate.admin.v1.MoveQueueRequest;
 import io.quorate.admin.v1.MoveQueueResponse;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueMove;
-import io.quorate.raftqueue.api.QueuePlace;
-import io.quorate.raftqueue.api.QueueStats;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueMove;
+import io.quorate.raftqueue.api.catalog.QueuePlace;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 

@@ -1,8 +1,8 @@
 package io.quorate.admin.service;
 
 import io.quorate.admin.service.QueueStatsCollector.Figures;
-import io.quorate.raftqueue.api.QueueSettings;
-import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

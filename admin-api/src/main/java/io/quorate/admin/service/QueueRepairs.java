@@ -1,14 +1,14 @@
 package io.quorate.admin.service;
 
-import io.quorate.raftqueue.api.Outcome;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRole;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
-import io.quorate.raftqueue.api.Repair;
-import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.access.AuditLog;
 import io.quorate.raftqueue.api.access.ExclusiveAccess;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.message.Outcome;
+import io.quorate.raftqueue.api.message.Repair;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;

@@ -1,11 +1,11 @@
 package io.quorate.admin.service;
 
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.QueueStats;
-import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.admin.ClusterStatus.Group;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.api.stream.StreamStats;
 import java.util.ArrayList;
 import java.util.Collection;

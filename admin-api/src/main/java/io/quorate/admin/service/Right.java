@@ -1,7 +1,7 @@
 package io.quorate.admin.service;
 
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.Locale;
 import java.util.Set;
 

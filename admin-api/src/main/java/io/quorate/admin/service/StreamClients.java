@@ -1,9 +1,9 @@
 package io.quorate.admin.service;
 
 import io.quorate.admin.service.ConsumerView.QueueName;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.stream.StreamStats;
 import java.util.HashMap;
 import java.util.List;

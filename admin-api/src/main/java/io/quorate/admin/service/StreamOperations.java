@@ -2,16 +2,16 @@ package io.quorate.admin.service;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.quorate.raftqueue.api.Messages;
-import io.quorate.raftqueue.api.Outcome;
-import io.quorate.raftqueue.api.PeekOptions;
-import io.quorate.raftqueue.api.PeekResult;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
-import io.quorate.raftqueue.api.Streams;
-import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.access.VhostOperations;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.message.Messages;
+import io.quorate.raftqueue.api.message.Outcome;
+import io.quorate.raftqueue.api.message.PeekOptions;
+import io.quorate.raftqueue.api.message.PeekResult;
+import io.quorate.raftqueue.api.message.Streams;
 import io.quorate.raftqueue.api.stream.StreamFilter;
 import io.quorate.raftqueue.api.stream.StreamRead;
 import io.quorate.raftqueue.api.stream.StreamStart;

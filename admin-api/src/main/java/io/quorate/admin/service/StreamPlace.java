@@ -1,6 +1,6 @@
 package io.quorate.admin.service;
 
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.stream.StreamStart;
 import java.time.Duration;
 import java.time.OffsetDateTime;

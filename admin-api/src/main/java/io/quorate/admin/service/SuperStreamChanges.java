@@ -1,12 +1,12 @@
 package io.quorate.admin.service;
 
-import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.QueueArgument;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
-import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.raftqueue.api.access.SuperStreams;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.QueueArgument;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

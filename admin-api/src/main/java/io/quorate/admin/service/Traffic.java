@@ -1,8 +1,8 @@
 package io.quorate.admin.service;
 
-import io.quorate.raftqueue.api.MessageCounts;
-import io.quorate.raftqueue.api.MessageEvent;
-import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.stats.MessageCounts;
+import io.quorate.raftqueue.api.stats.MessageEvent;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

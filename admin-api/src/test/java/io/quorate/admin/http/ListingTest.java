@@ -7,7 +7,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import io.quorate.admin.service.Json;
 import io.quorate.admin.service.Rate;
-import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.admin.service.BulkyCalls;
 import io.quorate.admin.service.CallMemory;
 import io.quorate.admin.service.Json;
-import io.quorate.raftqueue.api.MemoryBudget;
+import io.quorate.raftqueue.api.memory.MemoryBudget;
 import io.vertx.ext.web.Router;
 import java.net.Socket;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package io.quorate.admin.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.MemoryBudget;
+import io.quorate.raftqueue.api.memory.MemoryBudget;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 

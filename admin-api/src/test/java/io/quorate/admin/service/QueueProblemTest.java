@@ -3,12 +3,12 @@ package io.quorate.admin.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.admin.service.QueueStatsCollector.Figures;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.QueueSettings;
-import io.quorate.raftqueue.api.QueueStats;
-import io.quorate.raftqueue.api.QueueStats.Dropped;
-import io.quorate.raftqueue.api.QueueStats.Traffic;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.stats.QueueStats;
+import io.quorate.raftqueue.api.stats.QueueStats.Dropped;
+import io.quorate.raftqueue.api.stats.QueueStats.Traffic;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;

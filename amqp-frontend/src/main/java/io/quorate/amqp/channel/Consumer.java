@@ -1,10 +1,10 @@
 package io.quorate.amqp.channel;
 
 import io.quorate.amqp.connection.Connection;
-import io.quorate.frontend.core.Subscription;
+import io.quorate.frontend.core.consuming.Subscription;
 import io.quorate.message.v1.Delivery;
-import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import java.util.ArrayList;
 import java.util.List;
 

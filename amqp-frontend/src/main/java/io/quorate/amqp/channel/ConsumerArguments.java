@@ -2,10 +2,10 @@ package io.quorate.amqp.channel;
 
 import io.quorate.amqp.Errors;
 import io.quorate.amqp.protocol.ProtocolException;
-import io.quorate.frontend.core.StreamOptions;
-import io.quorate.raftqueue.api.ConsumerOptions;
-import io.quorate.raftqueue.api.FieldValues;
-import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.frontend.core.consuming.StreamOptions;
+import io.quorate.raftqueue.api.catalog.FieldValues;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.message.ConsumerOptions;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;

@@ -3,10 +3,10 @@ package io.quorate.amqp.channel;
 import io.quorate.amqp.Errors;
 import io.quorate.amqp.connection.Connection;
 import io.quorate.amqp.protocol.method.BasicConsume;
-import io.quorate.frontend.core.ReplyQueues;
+import io.quorate.frontend.core.connection.ReplyQueues;
 import io.quorate.frontend.message.PublishedMessage;
-import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

@@ -12,15 +12,15 @@ import io.quorate.amqp.protocol.method.QueuePurge;
 import io.quorate.amqp.protocol.method.QueuePurgeOk;
 import io.quorate.amqp.protocol.method.QueueUnbind;
 import io.quorate.amqp.protocol.method.QueueUnbindOk;
-import io.quorate.frontend.core.ReplyQueues;
-import io.quorate.raftqueue.api.BindingDefinition;
+import io.quorate.frontend.core.connection.ReplyQueues;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.DeleteCondition;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueStats;
-import io.quorate.raftqueue.api.RefusedException;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.raftqueue.api.access.VhostOperations;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.message.DeleteCondition;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.Map;
 
 /** The methods of class queue. */

@@ -2,7 +2,7 @@ package io.quorate.amqp.connection;
 
 import com.google.protobuf.ByteString;
 import io.quorate.amqp.protocol.Method;
-import io.quorate.frontend.core.ClientSocket;
+import io.quorate.frontend.core.socket.ClientSocket;
 
 /** The socket of a connection of AMQP 0-9-1. */
 public interface Transport extends ClientSocket {

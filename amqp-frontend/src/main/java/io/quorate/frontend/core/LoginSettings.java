@@ -20,14 +20,14 @@ public final class LoginSettings {
                   .parse(name)
                   .toUpperCase(Locale.ROOT));
 
-  static final Setting<List<String>> AMQP =
+  public static final Setting<List<String>> AMQP =
       GROUP.declare(
           "amqp.mechanisms",
           MECHANISMS,
           "PLAIN,AMQPLAIN,ANONYMOUS,EXTERNAL",
           "How AMQP clients may log in. EXTERNAL, by a certificate, is offered only over TLS.");
 
-  static final Setting<List<String>> MQTT =
+  public static final Setting<List<String>> MQTT =
       GROUP.declare(
           "mqtt.mechanisms",
           MECHANISMS,

@@ -56,7 +56,7 @@ public final class MonitoringSettings {
               "HTTP headers for otel.endpoint, such as its key.",
               true));
 
-  static final Setting<Integer> OTEL_MAX_SPANS =
+  public static final Setting<Integer> OTEL_MAX_SPANS =
       GROUP.declare(
           "otel.max-spans",
           ValueTypes.integer(1, 100_000, "spans"),

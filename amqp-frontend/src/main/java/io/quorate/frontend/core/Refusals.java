@@ -1,10 +1,10 @@
 package io.quorate.frontend.core;
 
-import static io.quorate.raftqueue.api.RefusedException.Reason.CONNECTION_FORCED;
-import static io.quorate.raftqueue.api.RefusedException.Reason.NOT_ALLOWED;
-import static io.quorate.raftqueue.api.RefusedException.Reason.PRECONDITION_FAILED;
+import static io.quorate.raftqueue.api.failure.RefusedException.Reason.CONNECTION_FORCED;
+import static io.quorate.raftqueue.api.failure.RefusedException.Reason.NOT_ALLOWED;
+import static io.quorate.raftqueue.api.failure.RefusedException.Reason.PRECONDITION_FAILED;
 
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +26,8 @@ public final class Refusals {
     throw new IllegalStateException("the broker failed", cause);
   }
 
-  static RefusedException refusal(RefusedException.Reason reason, String text, Object... values) {
+  public static RefusedException refusal(
+      RefusedException.Reason reason, String text, Object... values) {
     return new RefusedException(reason, text.formatted(values));
   }
 
@@ -47,7 +48,7 @@ public final class Refusals {
     return refusal(NOT_ALLOWED, "access to vhost '%s' refused for user '%s'", vhost, user);
   }
 
-  static RefusedException secretRefused(String user) {
+  public static RefusedException secretRefused(String user) {
     return refusal(NOT_ALLOWED, "New secret was refused for user '%s'", user);
   }
 
@@ -56,7 +57,7 @@ public final class Refusals {
    *
    * @param kind user or vhost
    */
-  static RefusedException deleted(String kind, String name) {
+  public static RefusedException deleted(String kind, String name) {
     return refusal(CONNECTION_FORCED, "%s '%s' is deleted", kind, name);
   }
 }

@@ -1,7 +1,7 @@
 package io.quorate.frontend.message;
 
 import io.quorate.amqp.protocol.BasicProperties;
-import io.quorate.raftqueue.api.Messages;
+import io.quorate.raftqueue.api.message.Messages;
 import java.util.Date;
 import java.util.LinkedHashMap;
 import java.util.Map;

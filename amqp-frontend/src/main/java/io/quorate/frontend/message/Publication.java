@@ -1,9 +1,9 @@
 package io.quorate.frontend.message;
 
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.PublishOptions;
-import io.quorate.raftqueue.api.RefusedException.Reason;
-import io.quorate.raftqueue.api.RoutedMessage;
+import io.quorate.raftqueue.api.catalog.RoutedMessage;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,11 +1,11 @@
 package io.quorate.frontend.message;
 
-import static io.quorate.raftqueue.api.FieldValues.isInteger;
+import static io.quorate.raftqueue.api.catalog.FieldValues.isInteger;
 
-import io.quorate.raftqueue.api.DelayHeader;
-import io.quorate.raftqueue.api.PublishOptions;
-import io.quorate.raftqueue.api.QueueSettings;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.catalog.DelayHeader;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.api.stream.StreamFilter;
 import java.math.BigInteger;
 import java.util.HashMap;

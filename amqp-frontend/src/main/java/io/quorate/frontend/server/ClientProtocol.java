@@ -1,6 +1,6 @@
 package io.quorate.frontend.server;
 
-import io.quorate.frontend.core.ClientEndpoint;
+import io.quorate.frontend.core.connection.ClientEndpoint;
 import io.quorate.frontend.wire.Decoder;
 import io.quorate.frontend.wire.WireWriter;
 import java.nio.ByteBuffer;

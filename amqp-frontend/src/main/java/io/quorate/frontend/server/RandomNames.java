@@ -1,6 +1,6 @@
 package io.quorate.frontend.server;
 
-import io.quorate.frontend.core.NameGenerator;
+import io.quorate.frontend.core.connection.NameGenerator;
 import java.security.SecureRandom;
 import java.util.Base64;
 

@@ -1,7 +1,7 @@
 package io.quorate.mqtt.protocol;
 
 import io.quorate.frontend.wire.OctetText;
-import io.quorate.raftqueue.api.MqttBinding;
+import io.quorate.raftqueue.api.catalog.MqttBinding;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;

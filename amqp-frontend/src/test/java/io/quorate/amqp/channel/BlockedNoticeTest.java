@@ -6,7 +6,7 @@ import io.quorate.amqp.protocol.method.BasicPublish;
 import io.quorate.amqp.protocol.method.ConfirmSelect;
 import io.quorate.amqp.protocol.method.ConnectionBlocked;
 import io.quorate.amqp.protocol.method.ConnectionUnblocked;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.ArrayDeque;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.quorate.amqp.channel;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,11 +1,11 @@
 package io.quorate.amqp.channel;
 
-import io.quorate.frontend.core.QueueTransformation;
+import io.quorate.frontend.core.consuming.QueueTransformation;
 import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.frontend.message.StreamEntries;
-import io.quorate.raftqueue.api.KeyHeaders;
-import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.catalog.KeyHeaders;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import java.util.Set;
 
 /** The arguments that channels know, for tests in other packages. */

@@ -7,7 +7,7 @@ import io.quorate.amqp.protocol.method.QueueDelete;
 import io.quorate.amqp.protocol.method.QueueUnbind;
 import io.quorate.amqp.protocol.method.QueueUnbindOk;
 import io.quorate.frontend.core.AmqpSettings;
-import io.quorate.raftqueue.api.MemoryPool;
+import io.quorate.raftqueue.api.memory.MemoryPool;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.Collections;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.quorate.amqp.channel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.RoutedMessage;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.RoutedMessage;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -6,6 +6,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.quorate.frontend.core.events.EventExchange;
 import io.quorate.frontend.server.TestBroker;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.BrokerObserver;

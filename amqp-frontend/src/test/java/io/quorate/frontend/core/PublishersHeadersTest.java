@@ -19,7 +19,7 @@ import io.quorate.amqp10.protocol.Transfer;
 import io.quorate.amqp10.protocol.ValueWriter;
 import io.quorate.frontend.core.admin.AdminMessages;
 import io.quorate.frontend.wire.ByteArrayWriter;
-import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.math.BigDecimal;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.quorate.frontend.server.SharedBroker;
 import io.quorate.frontend.server.TestBroker;
 import io.quorate.mqtt.RawMqttClient;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import org.junit.jupiter.api.Tag;

@@ -16,7 +16,7 @@ import io.quorate.frontend.wire.ByteArrayWriter;
 import io.quorate.frontend.wire.OctetText;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import java.math.BigDecimal;
 import java.util.Arrays;
 import java.util.Collections;

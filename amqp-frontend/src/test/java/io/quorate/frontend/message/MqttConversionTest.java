@@ -13,7 +13,7 @@ import io.quorate.mqtt.protocol.Properties;
 import io.quorate.mqtt.protocol.Properties.Pair;
 import io.quorate.mqtt.protocol.Property;
 import io.quorate.mqtt.protocol.Publish;
-import io.quorate.raftqueue.api.PublishOptions;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import java.util.Date;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

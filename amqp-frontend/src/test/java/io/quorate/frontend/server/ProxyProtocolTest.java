@@ -10,7 +10,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.impl.AMQConnection;
 import com.rabbitmq.client.impl.SocketFrameHandler;
 import io.quorate.frontend.core.AmqpSettings;
-import io.quorate.raftqueue.api.Permissions;
+import io.quorate.raftqueue.api.rights.Permissions;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

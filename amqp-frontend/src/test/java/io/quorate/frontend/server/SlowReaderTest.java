@@ -10,7 +10,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.quorate.amqp.protocol.method.BasicDeliver;
-import io.quorate.raftqueue.api.MemoryBudget;
+import io.quorate.raftqueue.api.memory.MemoryBudget;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;

@@ -1,9 +1,9 @@
 package io.quorate.benchmarks;
 
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.CatalogChange.BindQueue;
-import io.quorate.raftqueue.api.CatalogChange.DeclareQueue;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.CatalogChange.BindQueue;
+import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareQueue;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import java.util.List;
 import java.util.Map;

@@ -12,7 +12,7 @@ import io.quorate.bridge.Parcel;
 import io.quorate.bridge.Source;
 import io.quorate.bridge.StreamPlace;
 import io.quorate.frontend.core.AmqpSettings;
-import io.quorate.frontend.core.StreamOptions;
+import io.quorate.frontend.core.consuming.StreamOptions;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.frontend.message.Amqp10Message;
 import io.quorate.frontend.message.BasicFormat;

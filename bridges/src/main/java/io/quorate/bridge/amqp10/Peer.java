@@ -16,7 +16,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.bridge.remote.Connections;
-import io.quorate.frontend.core.ServerProperties;
+import io.quorate.frontend.core.connection.ServerProperties;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -1,9 +1,9 @@
 package io.quorate.bridge.federation;
 
 import io.quorate.bridge.federation.ExchangeLink.Route;
-import io.quorate.raftqueue.api.BindingDefinition;
-import io.quorate.raftqueue.api.ExchangeDefinition;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.quorate.bridge.federation;
 
 import io.quorate.bridge.Context;
-import io.quorate.raftqueue.api.QueueDetails;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.stats.QueueDetails;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.quorate.bridge.federation;
 
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -1,7 +1,7 @@
 package io.quorate.bridge.federation;
 
-import io.quorate.raftqueue.api.BindingDefinition;
-import io.quorate.raftqueue.api.Catalog;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.Catalog;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -3,7 +3,7 @@ package io.quorate.bridge.federation;
 import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.Keys;
 import io.quorate.bridge.net.BridgeUri;
-import io.quorate.raftqueue.api.ParameterDefinition;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -38,7 +38,7 @@ record Upstream(
   private static final long MAX_MS = 315_360_000_000L;
 
   /**
-   * Throws {@link io.quorate.raftqueue.api.RefusedException} for an invalid value.
+   * Throws {@link io.quorate.raftqueue.api.failure.RefusedException} for an invalid value.
    *
    * @param replaced keys of a member of an upstream set
    */

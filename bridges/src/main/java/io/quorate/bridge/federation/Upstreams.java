@@ -1,11 +1,11 @@
 package io.quorate.bridge.federation;
 
 import io.quorate.bridge.Keys;
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.ParameterDefinition;
-import io.quorate.raftqueue.api.PolicyDefinition;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.pattern.NamePattern;
 import java.util.ArrayList;
 import java.util.HashMap;

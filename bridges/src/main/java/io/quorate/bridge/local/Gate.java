@@ -2,10 +2,10 @@ package io.quorate.bridge.local;
 
 import io.quorate.message.v1.Delivery;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.ConsumerHandle;
-import io.quorate.raftqueue.api.ConsumerOptions;
-import io.quorate.raftqueue.api.DeliveryListener;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.message.ConsumerHandle;
+import io.quorate.raftqueue.api.message.ConsumerOptions;
+import io.quorate.raftqueue.api.message.DeliveryListener;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 

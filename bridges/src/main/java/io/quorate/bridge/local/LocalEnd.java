@@ -1,17 +1,17 @@
 package io.quorate.bridge.local;
 
 import io.quorate.bridge.net.BridgeUri;
-import io.quorate.frontend.core.Intake;
+import io.quorate.frontend.core.routing.Intake;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CurrentCatalog;
-import io.quorate.raftqueue.api.Permissions;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
-import io.quorate.raftqueue.api.UserDefinition;
 import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.raftqueue.api.access.VhostOperations;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.rights.Permissions;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;

@@ -2,8 +2,8 @@ package io.quorate.bridge.local;
 
 import io.quorate.bridge.Context;
 import io.quorate.bridge.Destination;
-import io.quorate.raftqueue.api.MemoryBudget;
-import io.quorate.raftqueue.api.MemoryPool;
+import io.quorate.raftqueue.api.memory.MemoryBudget;
+import io.quorate.raftqueue.api.memory.MemoryPool;
 import java.util.concurrent.Executor;
 
 /**

@@ -1,11 +1,11 @@
 package io.quorate.bridge.migration;
 
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.admin.Migrations;
 import io.quorate.raftqueue.api.admin.Migrations.Phase;
 import io.quorate.raftqueue.api.admin.Migrations.Tally;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.quorate.bridge.migration;
 
 import io.quorate.bridge.Context;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,6 @@
 package io.quorate.bridge.migration;
 
-import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
 
 /**
  * What a bridge may still push into a queue of RabbitMQ that drops its head. Such a queue confirms

@@ -2,9 +2,9 @@ package io.quorate.bridge.migration;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.quorate.bridge.net.BridgeUri;
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.admin.Bridges;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;

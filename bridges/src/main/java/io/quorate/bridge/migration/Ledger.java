@@ -1,11 +1,11 @@
 package io.quorate.bridge.migration;
 
 import io.quorate.bridge.PlainTables;
-import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.admin.Migrations;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,17 +1,17 @@
 package io.quorate.bridge.migration;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.quorate.raftqueue.api.BindingDefinition;
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.DeleteCondition;
-import io.quorate.raftqueue.api.ParameterDefinition;
-import io.quorate.raftqueue.api.PolicyDefinition;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRole;
-import io.quorate.raftqueue.api.UserDefinition;
-import io.quorate.raftqueue.api.VhostDefinition;
 import io.quorate.raftqueue.api.admin.Migrations.Phase;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.message.DeleteCondition;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,12 +1,12 @@
 package io.quorate.bridge.migration;
 
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.ExtraRoom;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRole;
-import io.quorate.raftqueue.api.QueueSettings;
-import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.ExtraRoom;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -1,12 +1,12 @@
 package io.quorate.bridge.migration;
 
 import io.quorate.bridge.net.BridgeUri;
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.ParameterDefinition;
 import io.quorate.raftqueue.api.admin.Migrations;
 import io.quorate.raftqueue.api.admin.Migrations.Force;
 import io.quorate.raftqueue.api.admin.Migrations.Phase;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

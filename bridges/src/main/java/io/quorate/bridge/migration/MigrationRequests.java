@@ -2,11 +2,11 @@ package io.quorate.bridge.migration;
 
 import io.quorate.bridge.Context;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.admin.Migrations;
 import io.quorate.raftqueue.api.admin.Migrations.Force;
 import io.quorate.raftqueue.api.admin.Migrations.Phase;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

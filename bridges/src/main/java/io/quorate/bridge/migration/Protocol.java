@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.quorate.amqp.protocol.BasicProperties;
 import io.quorate.frontend.message.Amqp10Message;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
 import java.util.List;
 
 /**

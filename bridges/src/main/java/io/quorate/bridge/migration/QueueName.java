@@ -1,7 +1,7 @@
 package io.quorate.bridge.migration;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 
 /** A queue of either broker. */
 record QueueName(String vhost, String name) {

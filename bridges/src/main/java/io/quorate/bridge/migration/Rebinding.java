@@ -3,9 +3,9 @@ package io.quorate.bridge.migration;
 import static io.quorate.bridge.migration.Management.path;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.quorate.raftqueue.api.BindingDefinition;
-import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.quorate.bridge.migration;
 
 import io.quorate.bridge.Context;
 import io.quorate.frontend.message.Addresses;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package io.quorate.bridge.migration;
 
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.io.IOException;
 
 /**

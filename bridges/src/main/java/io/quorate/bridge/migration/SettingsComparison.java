@@ -1,10 +1,10 @@
 package io.quorate.bridge.migration;
 
-import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.PolicyChoice;
-import io.quorate.raftqueue.api.PolicyDefinition;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.PolicyChoice;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -3,10 +3,10 @@ package io.quorate.bridge.migration;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.bridge.PlainTables;
-import io.quorate.raftqueue.api.BindingDefinition;
-import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.ExtraRoom;
-import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.ExtraRoom;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;

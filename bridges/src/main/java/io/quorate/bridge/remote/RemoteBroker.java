@@ -1,8 +1,8 @@
 package io.quorate.bridge.remote;
 
 import com.rabbitmq.client.Connection;
-import io.quorate.frontend.core.ServerProperties;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.frontend.core.connection.ServerProperties;
+import io.quorate.raftqueue.api.cluster.Release;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -3,7 +3,7 @@ package io.quorate.bridge.remote;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.DefaultConsumer;
-import io.quorate.frontend.core.StreamOptions;
+import io.quorate.frontend.core.consuming.StreamOptions;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Objects;

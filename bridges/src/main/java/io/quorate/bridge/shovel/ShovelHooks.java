@@ -5,7 +5,7 @@ import io.quorate.bridge.Context;
 import io.quorate.bridge.Hooks;
 import io.quorate.bridge.Parcel;
 import io.quorate.frontend.message.PropertyNames;
-import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -4,7 +4,7 @@ import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.Destination;
 import io.quorate.bridge.Hooks;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import java.util.concurrent.TimeUnit;
 
 /** The bridge that fills a transit queue, while that queue has a consumer. */

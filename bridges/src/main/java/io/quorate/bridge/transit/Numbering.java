@@ -1,7 +1,7 @@
 package io.quorate.bridge.transit;
 
-import io.quorate.raftqueue.api.PublishOptions;
-import io.quorate.raftqueue.api.TransitQueue;
+import io.quorate.raftqueue.api.catalog.TransitQueue;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -5,7 +5,7 @@ import io.quorate.amqp.protocol.BasicProperties;
 import io.quorate.bridge.Parcel;
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.wire.OctetText;
-import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.cluster.Membership;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;

@@ -2,8 +2,8 @@ package io.quorate.bridge.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.MemoryBudget;
-import io.quorate.raftqueue.api.MemoryPool;
+import io.quorate.raftqueue.api.memory.MemoryBudget;
+import io.quorate.raftqueue.api.memory.MemoryPool;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 

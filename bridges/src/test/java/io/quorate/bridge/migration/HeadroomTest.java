@@ -2,7 +2,7 @@ package io.quorate.bridge.migration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Map;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.quorate.bridge.net.BridgeUri;
-import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.admin.Migrations.Force;
 import io.quorate.raftqueue.api.admin.Migrations.Phase;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

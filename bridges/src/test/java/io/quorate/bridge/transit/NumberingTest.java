@@ -2,8 +2,8 @@ package io.quorate.bridge.transit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.PublishOptions;
-import io.quorate.raftqueue.api.TransitQueue;
+import io.quorate.raftqueue.api.catalog.TransitQueue;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.queue.Producers;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -134,7 +134,7 @@ class GeneratorIT {
     Set<Object> operatorKeys = new HashSet<>();
     URL classes = Repository.root().resolve("raft-queue/api/target/classes").toUri().toURL();
     try (URLClassLoader product = new URLClassLoader(new URL[] {classes})) {
-      Class<?> table = product.loadClass("io.quorate.raftqueue.api.QueueArgument");
+      Class<?> table = product.loadClass("io.quorate.raftqueue.api.catalog.QueueArgument");
       for (Object row : table.getEnumConstants()) {
         arguments.add(table.getMethod("label").invoke(row));
         for (boolean ofOperator : List.of(false, true)) {
@@ -144,7 +144,7 @@ class GeneratorIT {
         }
       }
       for (Field field :
-          product.loadClass("io.quorate.raftqueue.api.PolicyDefinition").getFields()) {
+          product.loadClass("io.quorate.raftqueue.api.catalog.PolicyDefinition").getFields()) {
         if (field.get(null) instanceof String key) {
           keys.add(key);
         } else if (field.get(null) instanceof Collection<?> some) {

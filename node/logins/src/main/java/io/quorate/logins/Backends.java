@@ -2,11 +2,11 @@ package io.quorate.logins;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.Login;
-import io.quorate.raftqueue.api.LoginRequest;
-import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.login.Login;
 import io.quorate.raftqueue.api.login.LoginBackends;
+import io.quorate.raftqueue.api.login.LoginRequest;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.thread.Progress;
 import java.io.IOException;

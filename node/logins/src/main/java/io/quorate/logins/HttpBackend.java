@@ -3,9 +3,9 @@ package io.quorate.logins;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.quorate.raftqueue.api.Authority;
-import io.quorate.raftqueue.api.Login;
-import io.quorate.raftqueue.api.LoginRequest;
+import io.quorate.raftqueue.api.login.Login;
+import io.quorate.raftqueue.api.login.LoginRequest;
+import io.quorate.raftqueue.api.rights.Authority;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.thread.Progress;

@@ -1,6 +1,6 @@
 package io.quorate.logins;
 
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.login.CheckCache;
 import io.quorate.raftqueue.api.login.Turns;
 import io.quorate.raftqueue.thread.Progress;

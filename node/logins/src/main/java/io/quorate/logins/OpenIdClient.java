@@ -2,10 +2,10 @@ package io.quorate.logins;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.quorate.raftqueue.api.Login;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
-import io.quorate.raftqueue.api.SignOn;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.login.Login;
+import io.quorate.raftqueue.api.login.SignOn;
 import io.quorate.raftqueue.api.login.Turns;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.io.IOException;

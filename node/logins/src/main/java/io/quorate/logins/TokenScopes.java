@@ -1,12 +1,12 @@
 package io.quorate.logins;
 
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.Permissions;
-import io.quorate.raftqueue.api.Permissions.TopicPermissions;
-import io.quorate.raftqueue.api.UserDefinition;
-import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.pattern.NamePattern;
 import io.quorate.raftqueue.api.pattern.Wildcards;
+import io.quorate.raftqueue.api.rights.Permissions;
+import io.quorate.raftqueue.api.rights.Permissions.TopicPermissions;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

@@ -1,8 +1,8 @@
 package io.quorate.logins;
 
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.Login;
-import io.quorate.raftqueue.api.LoginRequest;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.login.Login;
+import io.quorate.raftqueue.api.login.LoginRequest;
 import io.quorate.raftqueue.api.login.Turns;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.thread.Progress;

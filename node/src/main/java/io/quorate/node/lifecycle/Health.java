@@ -1,11 +1,11 @@
 package io.quorate.node.lifecycle;
 
 import io.quorate.node.http.Page;
-import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.HealthCheck;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.admin.Redundancy;
+import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.quorate.node.lifecycle;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
-import io.quorate.raftqueue.api.ProcessMemory;
+import io.quorate.raftqueue.api.memory.ProcessMemory;
 import io.quorate.raftqueue.thread.Activity;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;

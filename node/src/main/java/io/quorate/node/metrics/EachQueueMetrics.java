@@ -2,10 +2,10 @@ package io.quorate.node.metrics;
 
 import io.quorate.node.metrics.RabbitMqMetrics.Row;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRole;
-import io.quorate.raftqueue.api.QueueStats;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.api.system.PlainText;
 import java.util.Collections;
 import java.util.Comparator;

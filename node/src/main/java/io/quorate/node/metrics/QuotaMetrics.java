@@ -3,7 +3,7 @@ package io.quorate.node.metrics;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
-import io.quorate.raftqueue.api.VhostBytes;
+import io.quorate.raftqueue.api.memory.VhostBytes;
 import java.util.Map;
 import java.util.function.ToLongFunction;
 

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.raftqueue.api.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.Destination;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;

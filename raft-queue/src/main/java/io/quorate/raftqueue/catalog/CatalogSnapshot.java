@@ -1,14 +1,14 @@
 package io.quorate.raftqueue.catalog;
 
 import io.quorate.log.v1.StoredMove;
-import io.quorate.raftqueue.api.BindingDefinition;
-import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.ParameterDefinition;
-import io.quorate.raftqueue.api.PolicyDefinition;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.UserDefinition;
-import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import java.io.IOException;
 import java.io.InputStream;
@@ -92,8 +92,8 @@ public record CatalogSnapshot(
    * Reads a snapshot that {@link #writeTo} wrote.
    *
    * @throws IOException also if the snapshot is incomplete or damaged
-   * @throws io.quorate.raftqueue.api.ReleaseException if it is of a level that this release does
-   *     not support
+   * @throws io.quorate.raftqueue.api.cluster.ReleaseException if it is of a level that this release
+   *     does not support
    */
   public static CatalogSnapshot readFrom(InputStream in) throws IOException {
     return SnapshotCodec.read(in);

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.catalog;
 
 import io.quorate.raftqueue.api.BrokerObserver.Change;
-import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.raftqueue.api.CatalogResult;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.catalog.CatalogResult;
+import io.quorate.raftqueue.api.failure.RefusedException;
 
 /** The result of applying a command; the same on every replica. */
 public sealed interface CommandResult {

@@ -2,11 +2,11 @@ package io.quorate.raftqueue.catalog;
 
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
-import io.quorate.raftqueue.api.BindingDefinition;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.PolicyDefinition;
-import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.List;

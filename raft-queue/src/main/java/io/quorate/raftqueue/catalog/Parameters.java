@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.catalog;
 
 import io.quorate.log.v1.StoredParameter;
-import io.quorate.raftqueue.api.CatalogChange.DeleteParameter;
-import io.quorate.raftqueue.api.ParameterDefinition;
+import io.quorate.raftqueue.api.catalog.CatalogChange.DeleteParameter;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

@@ -1,14 +1,14 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.raftqueue.api.Catalog.Tie;
-import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.NameRange;
-import io.quorate.raftqueue.api.PolicyDefinition;
-import io.quorate.raftqueue.api.QueueArgument;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRole;
-import io.quorate.raftqueue.api.QueueSettings;
-import io.quorate.raftqueue.api.QueueType;
+import io.quorate.raftqueue.api.catalog.Catalog.Tie;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.NameRange;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueArgument;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.QueueType;
 import io.quorate.raftqueue.catalog.PolicyIndex.Match;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.raftqueue.api.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.pattern.BoundedPattern.Result;
 import io.quorate.raftqueue.catalog.Policies.Key;
 import io.quorate.raftqueue.catalog.Policies.Policy;

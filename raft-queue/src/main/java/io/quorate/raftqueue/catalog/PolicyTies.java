@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.raftqueue.api.Catalog.Tie;
-import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.catalog.Catalog.Tie;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import io.quorate.raftqueue.catalog.routing.QueueDestination;
 import java.util.List;

@@ -1,13 +1,13 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.raftqueue.api.CatalogChange.DeclareQueue;
-import io.quorate.raftqueue.api.FieldValues;
-import io.quorate.raftqueue.api.PolicyDefinition;
-import io.quorate.raftqueue.api.QueueArgument;
-import io.quorate.raftqueue.api.QueueArgument.Use;
-import io.quorate.raftqueue.api.QueueArgument.Values;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueType;
+import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareQueue;
+import io.quorate.raftqueue.api.catalog.FieldValues;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueArgument;
+import io.quorate.raftqueue.api.catalog.QueueArgument.Use;
+import io.quorate.raftqueue.api.catalog.QueueArgument.Values;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueType;
 import io.quorate.raftqueue.api.stream.StreamAge;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;

@@ -1,12 +1,12 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.raftqueue.api.CatalogChange.DeclareQueue;
-import io.quorate.raftqueue.api.CatalogResult;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.QueueType;
-import io.quorate.raftqueue.api.Release;
-import io.quorate.raftqueue.api.TransitQueue;
+import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareQueue;
+import io.quorate.raftqueue.api.catalog.CatalogResult;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueType;
+import io.quorate.raftqueue.api.catalog.TransitQueue;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.QueueDestination;
 import java.util.Objects;

@@ -1,10 +1,10 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.raftqueue.api.NameRange;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.QueueRole;
-import io.quorate.raftqueue.api.TransitQueue;
+import io.quorate.raftqueue.api.catalog.NameRange;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.TransitQueue;
 import io.quorate.raftqueue.catalog.routing.QueueDestination;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,11 +1,11 @@
 package io.quorate.raftqueue.catalog;
 
-import static io.quorate.raftqueue.api.RefusedException.Reason.ACCESS_REFUSED;
-import static io.quorate.raftqueue.api.RefusedException.Reason.COMMAND_INVALID;
-import static io.quorate.raftqueue.api.RefusedException.Reason.NOT_FOUND;
-import static io.quorate.raftqueue.api.RefusedException.Reason.PRECONDITION_FAILED;
-import static io.quorate.raftqueue.api.RefusedException.Reason.PROTECTED;
-import static io.quorate.raftqueue.api.RefusedException.Reason.RESOURCE_LOCKED;
+import static io.quorate.raftqueue.api.failure.RefusedException.Reason.ACCESS_REFUSED;
+import static io.quorate.raftqueue.api.failure.RefusedException.Reason.COMMAND_INVALID;
+import static io.quorate.raftqueue.api.failure.RefusedException.Reason.NOT_FOUND;
+import static io.quorate.raftqueue.api.failure.RefusedException.Reason.PRECONDITION_FAILED;
+import static io.quorate.raftqueue.api.failure.RefusedException.Reason.PROTECTED;
+import static io.quorate.raftqueue.api.failure.RefusedException.Reason.RESOURCE_LOCKED;
 
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import java.nio.charset.StandardCharsets;

@@ -1,13 +1,13 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.Permissions;
-import io.quorate.raftqueue.api.PolicyDefinition;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.UserDefinition;
-import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.pattern.NamePattern;
 import io.quorate.raftqueue.api.pattern.PolicyPatternCost;
+import io.quorate.raftqueue.api.rights.Permissions;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.Forward;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.raftqueue.api.CatalogChange.DeclareQueue;
-import io.quorate.raftqueue.api.QueueArgument;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueType;
+import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareQueue;
+import io.quorate.raftqueue.api.catalog.QueueArgument;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueType;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.TableValues;
 import java.util.Locale;

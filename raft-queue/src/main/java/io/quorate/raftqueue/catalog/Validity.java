@@ -1,13 +1,13 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.raftqueue.api.BindingDefinition;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.CatalogChange.DeclareQueue;
-import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.PolicyDefinition;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueMove;
-import io.quorate.raftqueue.api.QueueRole;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareQueue;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueMove;
+import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.pattern.NamePattern;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;

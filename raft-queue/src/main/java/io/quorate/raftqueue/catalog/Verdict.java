@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.catalog;
 
 import io.quorate.log.v1.StoredVerdict;
-import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import java.util.Arrays;
 import java.util.Map;

@@ -1,11 +1,11 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.BrokerObserver;
-import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.Release;
-import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.catalog.routing.Destination;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import io.quorate.raftqueue.catalog.routing.QueueDestination;

@@ -4,7 +4,7 @@ import io.quorate.link.v1.MemberState;
 import io.quorate.link.v1.MemberState.Role;
 import io.quorate.link.v1.Turn;
 import io.quorate.message.v1.Delivery;
-import io.quorate.raftqueue.api.DeliveryListener;
+import io.quorate.raftqueue.api.message.DeliveryListener;
 import io.quorate.raftqueue.api.stream.GroupMember;
 import java.util.List;
 import java.util.OptionalLong;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.client;
 
-import io.quorate.raftqueue.api.Completion;
-import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.message.Completion;
+import io.quorate.raftqueue.api.message.Outcome;
 
 /** Of a transaction or a hold, whose parts cannot follow their queues one by one. */
 public interface CommitCompletion extends Completion {

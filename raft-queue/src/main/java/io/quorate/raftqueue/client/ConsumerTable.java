@@ -9,7 +9,7 @@ import io.quorate.link.v1.Work;
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.OperationOrBuilder;
-import io.quorate.raftqueue.api.DeliveryListener;
+import io.quorate.raftqueue.api.message.DeliveryListener;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

@@ -7,9 +7,9 @@ import io.quorate.link.v1.MemoryGrant;
 import io.quorate.link.v1.Reply;
 import io.quorate.link.v1.Work;
 import io.quorate.message.v1.PeekedMessage;
-import io.quorate.raftqueue.api.MemoryBudget;
-import io.quorate.raftqueue.api.MemoryPool;
-import io.quorate.raftqueue.api.MessageSize;
+import io.quorate.raftqueue.api.memory.MemoryBudget;
+import io.quorate.raftqueue.api.memory.MemoryPool;
+import io.quorate.raftqueue.api.message.MessageSize;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**

@@ -3,9 +3,9 @@ package io.quorate.raftqueue.client;
 import io.quorate.link.v1.Reply;
 import io.quorate.link.v1.Request;
 import io.quorate.log.v1.Operation;
-import io.quorate.raftqueue.api.Completion;
-import io.quorate.raftqueue.api.Outcome;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.message.Completion;
+import io.quorate.raftqueue.api.message.Outcome;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 

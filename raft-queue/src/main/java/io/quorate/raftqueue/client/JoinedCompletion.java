@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.client;
 
-import io.quorate.raftqueue.api.Completion;
-import io.quorate.raftqueue.api.MessageSize;
-import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.message.Completion;
+import io.quorate.raftqueue.api.message.MessageSize;
+import io.quorate.raftqueue.api.message.Outcome;
 import java.util.Arrays;
 import java.util.function.BiConsumer;
 

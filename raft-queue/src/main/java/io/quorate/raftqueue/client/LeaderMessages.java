@@ -6,9 +6,9 @@ import io.quorate.link.v1.FromShard;
 import io.quorate.link.v1.Reply;
 import io.quorate.link.v1.Request;
 import io.quorate.message.v1.Delivery;
-import io.quorate.raftqueue.api.DeliveryListener;
-import io.quorate.raftqueue.api.MessageSize;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.message.DeliveryListener;
+import io.quorate.raftqueue.api.message.MessageSize;
 import java.util.List;
 
 /**

@@ -1,10 +1,10 @@
 package io.quorate.raftqueue.client;
 
 import io.quorate.log.v1.Operation;
-import io.quorate.raftqueue.api.Completion;
-import io.quorate.raftqueue.api.QueuePlace;
-import io.quorate.raftqueue.api.QueuePlaces;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueuePlace;
+import io.quorate.raftqueue.api.catalog.QueuePlaces;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.message.Completion;
 import io.quorate.raftqueue.operation.NamedQueues;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -4,7 +4,7 @@ import io.quorate.link.v1.Reply;
 import io.quorate.link.v1.Request;
 import io.quorate.link.v1.RequestOrBuilder;
 import io.quorate.link.v1.Work;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

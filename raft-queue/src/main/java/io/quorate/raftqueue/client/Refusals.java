@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.client;
 
 import io.quorate.link.v1.Refusal;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 
 /** Refusals of requests, with the texts that clients receive. */
 final class Refusals {

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.client;
 
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 

@@ -5,10 +5,10 @@ import io.quorate.link.v1.Request;
 import io.quorate.link.v1.StreamFigures;
 import io.quorate.link.v1.StreamQuery;
 import io.quorate.link.v1.StreamReply;
-import io.quorate.raftqueue.api.ConsumerOptions;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.message.ConsumerOptions;
 import io.quorate.raftqueue.api.stream.GroupMember;
 import io.quorate.raftqueue.api.stream.StreamCursor;
 import io.quorate.raftqueue.api.stream.StreamStart;
@@ -18,8 +18,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The requests about the streams of a shard, as {@link io.quorate.raftqueue.api.Streams} describes
- * them. Each runs after the operations before it. Thread-safe.
+ * The requests about the streams of a shard, as {@link io.quorate.raftqueue.api.message.Streams}
+ * describes them. Each runs after the operations before it. Thread-safe.
  */
 public final class StreamRequests {
   private static final ConsumerOptions NO_DELIVERIES = new ConsumerOptions(false, false, 0, 0);

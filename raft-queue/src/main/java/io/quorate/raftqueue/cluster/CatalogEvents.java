@@ -1,9 +1,9 @@
 package io.quorate.raftqueue.cluster;
 
 import io.quorate.link.v1.CatalogRequest;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRole;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.shard.ShardReplica;

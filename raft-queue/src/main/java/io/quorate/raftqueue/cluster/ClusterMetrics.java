@@ -3,7 +3,7 @@ package io.quorate.raftqueue.cluster;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.quorate.raftqueue.api.MemoryPool;
+import io.quorate.raftqueue.api.memory.MemoryPool;
 import io.quorate.raftqueue.cluster.peer.NodeLinks;
 import io.quorate.raftqueue.cluster.replica.ShardReplicas;
 import io.quorate.raftqueue.cluster.stream.StreamReplicas;

@@ -1,11 +1,6 @@
 package io.quorate.raftqueue.cluster;
 
 import com.google.protobuf.ByteString;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
-import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.admin.Backup;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.DiskForecast;
@@ -13,6 +8,11 @@ import io.quorate.raftqueue.api.admin.HealthCheck;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.admin.RecoveryOutlook;
 import io.quorate.raftqueue.api.admin.Redundancy;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Release;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.cluster.backup.ClusterBackup;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;

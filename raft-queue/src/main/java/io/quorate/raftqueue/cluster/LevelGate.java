@@ -1,12 +1,12 @@
 package io.quorate.raftqueue.cluster;
 
-import static io.quorate.raftqueue.api.Release.LOWEST_SERVED_LEVEL;
+import static io.quorate.raftqueue.api.cluster.Release.LOWEST_SERVED_LEVEL;
 
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.admin.Upgrade;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Release;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

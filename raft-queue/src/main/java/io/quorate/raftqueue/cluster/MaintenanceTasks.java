@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.cluster;
 
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.cluster.balance.QueueBalancer;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.cluster;
 
 import io.quorate.link.v1.Ping;
-import io.quorate.raftqueue.api.IdentityException;
+import io.quorate.raftqueue.api.failure.IdentityException;
 import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;

@@ -2,9 +2,9 @@ package io.quorate.raftqueue.cluster;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.quorate.link.v1.Origin;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.cluster.membership.Founding;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.cluster;
 
-import io.quorate.raftqueue.api.Release;
-import io.quorate.raftqueue.api.ReleaseException;
+import io.quorate.raftqueue.api.cluster.Release;
+import io.quorate.raftqueue.api.cluster.ReleaseException;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;

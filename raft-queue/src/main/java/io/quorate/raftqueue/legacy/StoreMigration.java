@@ -4,7 +4,7 @@ import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.raft.ratis.GroupFounder;
-import io.quorate.raftqueue.raft.ratis.RatisConfig;
+import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

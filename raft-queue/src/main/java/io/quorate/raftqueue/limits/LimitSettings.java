@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.limits;
 
-import io.quorate.raftqueue.api.MemoryBudget;
-import io.quorate.raftqueue.api.ProcessMemory;
+import io.quorate.raftqueue.api.memory.MemoryBudget;
+import io.quorate.raftqueue.api.memory.ProcessMemory;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingGroup;
 import io.quorate.raftqueue.settings.SettingValues;

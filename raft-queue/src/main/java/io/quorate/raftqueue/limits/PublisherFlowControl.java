@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.limits;
 
-import io.quorate.raftqueue.api.MemoryBudget;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.memory.MemoryBudget;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.ArrayDeque;
 import java.util.Collections;

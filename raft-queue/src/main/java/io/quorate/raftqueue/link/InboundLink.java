@@ -6,7 +6,7 @@ import io.quorate.link.v1.Hello;
 import io.quorate.link.v1.Ping;
 import io.quorate.link.v1.ProcessRefusal;
 import io.quorate.link.v1.ToNode;
-import io.quorate.raftqueue.queue.leader.FrontendRoute;
+import io.quorate.raftqueue.queue.leader.consumers.FrontendRoute;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -2,8 +2,8 @@ package io.quorate.raftqueue.link;
 
 import io.quorate.link.v1.JoinReply;
 import io.quorate.link.v1.JoinRequest;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.link.route.NodeTls;
 import java.net.ConnectException;

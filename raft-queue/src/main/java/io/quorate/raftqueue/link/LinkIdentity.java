@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.link;
 
 import io.quorate.link.v1.Hello;
-import io.quorate.raftqueue.api.ClusterId;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.cluster.ClusterId;
+import io.quorate.raftqueue.api.cluster.Release;
 import org.jspecify.annotations.Nullable;
 
 /**

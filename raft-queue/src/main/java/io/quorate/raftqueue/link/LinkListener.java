@@ -5,7 +5,7 @@ import io.quorate.link.v1.JoinReply;
 import io.quorate.link.v1.JoinRequest;
 import io.quorate.link.v1.Ping;
 import io.quorate.link.v1.ToNode;
-import io.quorate.raftqueue.api.ReleaseException;
+import io.quorate.raftqueue.api.cluster.ReleaseException;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -26,8 +26,8 @@ public interface LinkListener {
 
   /**
    * A node asks to become a member. The reply fails with a {@link
-   * io.quorate.raftqueue.api.RefusedException}: PRECONDITION_FAILED if it cannot, else it may ask
-   * again.
+   * io.quorate.raftqueue.api.failure.RefusedException}: PRECONDITION_FAILED if it cannot, else it
+   * may ask again.
    */
   CompletableFuture<JoinReply> join(JoinRequest request);
 
@@ -41,7 +41,10 @@ public interface LinkListener {
   /** Returns the level of the cluster; 0 if this node does not know it yet. */
   int level();
 
-  /** Returns the {@link io.quorate.raftqueue.api.ClusterId}; empty if this node knows none yet. */
+  /**
+   * Returns the {@link io.quorate.raftqueue.api.cluster.ClusterId}; empty if this node knows none
+   * yet.
+   */
   String clusterId();
 
   /**

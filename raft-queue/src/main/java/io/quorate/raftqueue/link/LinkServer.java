@@ -2,7 +2,7 @@ package io.quorate.raftqueue.link;
 
 import io.quorate.link.v1.JoinReply;
 import io.quorate.link.v1.JoinRequest;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import io.quorate.raftqueue.thread.PacedTask;

@@ -3,7 +3,7 @@ package io.quorate.raftqueue.queue;
 import com.google.protobuf.ByteString;
 import io.quorate.log.v1.AnnotatedMessage;
 import io.quorate.message.v1.Annotation;
-import io.quorate.raftqueue.queue.storage.Digest;
+import io.quorate.raftqueue.digest.Digest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

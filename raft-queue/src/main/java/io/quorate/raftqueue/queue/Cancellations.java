@@ -2,7 +2,7 @@ package io.quorate.raftqueue.queue;
 
 import io.quorate.log.v1.QueueRecord;
 import io.quorate.log.v1.UnfinishedCancellation;
-import io.quorate.raftqueue.queue.storage.Digest;
+import io.quorate.raftqueue.digest.Digest;
 import java.util.ArrayDeque;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;

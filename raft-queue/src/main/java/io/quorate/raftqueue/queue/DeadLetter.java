@@ -3,7 +3,7 @@ package io.quorate.raftqueue.queue;
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.LetterRoute;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
 import org.jspecify.annotations.Nullable;
 
 /**

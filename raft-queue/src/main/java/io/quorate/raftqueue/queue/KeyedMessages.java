@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.queue;
 
-import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.HashMap;

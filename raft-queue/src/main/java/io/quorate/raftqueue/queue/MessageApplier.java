@@ -14,7 +14,7 @@ import io.quorate.log.v1.Purge;
 import io.quorate.log.v1.RequestId;
 import io.quorate.log.v1.UnfinishedCancellation;
 import io.quorate.message.v1.Feedback;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.queue.Ledger.Item;
 import io.quorate.raftqueue.queue.ShardState.Outcome;
 import io.quorate.raftqueue.queue.storage.Column;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.queue;
 
 import io.quorate.log.v1.MoveRecord;
-import io.quorate.raftqueue.queue.storage.Digest;
+import io.quorate.raftqueue.digest.Digest;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;

@@ -3,7 +3,7 @@ package io.quorate.raftqueue.queue;
 import io.quorate.log.v1.Producer;
 import io.quorate.log.v1.ProducerRecord;
 import io.quorate.log.v1.QueueRecord;
-import io.quorate.raftqueue.queue.storage.Digest;
+import io.quorate.raftqueue.digest.Digest;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -4,7 +4,7 @@ import io.quorate.log.v1.RefusedOperation;
 import io.quorate.log.v1.RequestResult;
 import io.quorate.log.v1.Session;
 import io.quorate.log.v1.SessionRecord;
-import io.quorate.raftqueue.queue.storage.Digest;
+import io.quorate.raftqueue.digest.Digest;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.quorate.log.v1.Session;
 import io.quorate.log.v1.SessionRecord;
 import io.quorate.log.v1.SnapshotHeader;
 import io.quorate.log.v1.StreamRecord;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.queue.Ledger.Item;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.Pages;
@@ -192,7 +192,7 @@ public final class ShardState {
   /**
    * An entry or a snapshot of this level follows.
    *
-   * @throws io.quorate.raftqueue.api.ReleaseException if this release cannot read it
+   * @throws io.quorate.raftqueue.api.cluster.ReleaseException if this release cannot read it
    */
   public void raiseLevel(int written) {
     Release.THIS.requireReadable(written);

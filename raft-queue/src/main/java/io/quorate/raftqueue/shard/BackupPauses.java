@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.shard;
 
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.Set;

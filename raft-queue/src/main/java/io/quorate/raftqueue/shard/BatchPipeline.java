@@ -5,7 +5,7 @@ import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Run;
 import io.quorate.log.v1.Session;
-import io.quorate.raftqueue.api.MessageSize;
+import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.ArrayDeque;

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.shard;
 
-import io.quorate.raftqueue.queue.leader.QueueDefinitions;
+import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
 import org.jspecify.annotations.Nullable;
 
 /**

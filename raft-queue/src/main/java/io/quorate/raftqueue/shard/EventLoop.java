@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.shard;
 
-import io.quorate.raftqueue.queue.leader.Timer;
+import io.quorate.raftqueue.queue.leader.context.Timer;
 
 /** The one thread of a shard, with its clock. The simulation implements it with virtual time. */
 public interface EventLoop {

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.shard;
 
-import io.quorate.raftqueue.queue.leader.Timer;
+import io.quorate.raftqueue.queue.leader.context.Timer;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import io.quorate.raftqueue.thread.Progress;

@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.shard;
 
-import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.queue.ShardState;
-import io.quorate.raftqueue.queue.leader.QueueDefinitions;
+import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;

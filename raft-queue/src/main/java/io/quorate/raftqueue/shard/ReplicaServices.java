@@ -3,8 +3,8 @@ package io.quorate.raftqueue.shard;
 import io.quorate.log.v1.Operation;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.DeadLetter;
-import io.quorate.raftqueue.queue.leader.LeaderContext;
-import io.quorate.raftqueue.queue.leader.QueueDefinitions;
+import io.quorate.raftqueue.queue.leader.context.LeaderContext;
+import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.raft.SnapshotPrelude;
 import io.quorate.raftqueue.raft.StoredSnapshot;
@@ -59,7 +59,7 @@ public interface ReplicaServices {
    */
   void forward(DeadLetter letter, Consumer<DeadLetter.Fate> done);
 
-  /** As {@link io.quorate.raftqueue.queue.leader.LeaderContext#isInRing}. */
+  /** As {@link io.quorate.raftqueue.queue.leader.context.LeaderContext#isInRing}. */
   default boolean isInRing(Message letter, long sourceId, long targetId) {
     return false;
   }

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.shard;
 
-import io.quorate.raftqueue.queue.leader.LeaderContext;
+import io.quorate.raftqueue.queue.leader.context.LeaderContext;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingGroup;
 import io.quorate.raftqueue.settings.SettingValues;

@@ -7,7 +7,7 @@ import io.quorate.log.v1.QueueRecord;
 import io.quorate.log.v1.SessionRecord;
 import io.quorate.log.v1.SnapshotHeader;
 import io.quorate.log.v1.SnapshotRecord;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.queue.DeduplicationKeys;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.ShardState;
@@ -152,7 +152,7 @@ public final class ShardSnapshot implements AutoCloseable {
    * @param segments of the new state; has the segments that the snapshot lists
    * @param progress called after each record; may page out
    * @throws IOException if the snapshot is incomplete or damaged
-   * @throws io.quorate.raftqueue.api.ReleaseException if this release cannot read its level
+   * @throws io.quorate.raftqueue.api.cluster.ReleaseException if this release cannot read its level
    */
   public static ShardState read(
       InputStream in, Pages pages, Segments segments, Consumer<ShardState> progress)

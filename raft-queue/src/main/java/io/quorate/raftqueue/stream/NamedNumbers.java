@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.stream;
 
 import io.quorate.log.v1.NamedNumber;
-import io.quorate.raftqueue.queue.storage.Digest;
+import io.quorate.raftqueue.digest.Digest;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;

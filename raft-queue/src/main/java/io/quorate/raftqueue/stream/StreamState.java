@@ -6,7 +6,7 @@ import io.quorate.log.v1.StreamRecord;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.api.stream.BlockBuilder;
-import io.quorate.raftqueue.queue.storage.Digest;
+import io.quorate.raftqueue.digest.Digest;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -2,13 +2,13 @@ package io.quorate.raftqueue.catalog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.CatalogChange.BindQueue;
-import io.quorate.raftqueue.api.CatalogChange.ConnectionClosed;
-import io.quorate.raftqueue.api.CatalogChange.DeclareQueue;
-import io.quorate.raftqueue.api.CatalogChange.DeleteQueue;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.CatalogChange.BindQueue;
+import io.quorate.raftqueue.api.catalog.CatalogChange.ConnectionClosed;
+import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareQueue;
+import io.quorate.raftqueue.api.catalog.CatalogChange.DeleteQueue;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.List;

@@ -2,12 +2,12 @@ package io.quorate.raftqueue.catalog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.BindingDefinition;
 import io.quorate.raftqueue.api.BrokerObserver;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.PolicyDefinition;
-import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -3,12 +3,12 @@ package io.quorate.raftqueue.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.ParameterDefinition;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.Release;
-import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Release;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.HashMap;

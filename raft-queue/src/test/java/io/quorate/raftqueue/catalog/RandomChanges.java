@@ -1,9 +1,9 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.PolicyDefinition;
-import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.security.DigestOutputStream;

@@ -3,10 +3,10 @@ package io.quorate.raftqueue.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.log.v1.CatalogProposal;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Release;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.List;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;

@@ -2,9 +2,9 @@ package io.quorate.raftqueue.catalog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.BindingDefinition;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.util.List;

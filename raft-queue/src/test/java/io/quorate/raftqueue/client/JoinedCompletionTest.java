@@ -2,7 +2,7 @@ package io.quorate.raftqueue.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.message.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

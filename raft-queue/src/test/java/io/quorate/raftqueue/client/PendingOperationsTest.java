@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.link.v1.Work;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.RefusedOperation;
-import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.message.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

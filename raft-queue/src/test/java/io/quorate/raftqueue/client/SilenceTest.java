@@ -9,7 +9,7 @@ import io.quorate.link.v1.Request;
 import io.quorate.link.v1.ToShard;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Session;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.Outcome;
-import io.quorate.raftqueue.api.PublishOptions;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.message.Outcome;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

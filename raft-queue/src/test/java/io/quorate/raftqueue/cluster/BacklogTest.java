@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.ConsumerOptions;
-import io.quorate.raftqueue.api.PeekOptions;
-import io.quorate.raftqueue.api.PeekResult;
-import io.quorate.raftqueue.api.PublishOptions;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.message.ConsumerOptions;
+import io.quorate.raftqueue.api.message.PeekOptions;
+import io.quorate.raftqueue.api.message.PeekResult;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.cluster.ClusterMemberTest.Collector;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.cluster;
 
-import io.quorate.raftqueue.api.PublisherBudget;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.memory.PublisherBudget;
 import io.quorate.raftqueue.cluster.broker.ConnectionBudget;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.membership.LeaderBalancer;

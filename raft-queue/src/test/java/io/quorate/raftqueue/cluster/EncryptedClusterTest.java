@@ -4,9 +4,9 @@ import static io.quorate.raftqueue.cluster.ClusterMemberTest.declare;
 import static io.quorate.raftqueue.cluster.ClusterMemberTest.message;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.ConsumerOptions;
-import io.quorate.raftqueue.api.PublishOptions;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.message.ConsumerOptions;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -2,12 +2,12 @@ package io.quorate.raftqueue.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.Outcome;
-import io.quorate.raftqueue.api.PublishOptions;
-import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.DiskForecast;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.message.Outcome;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

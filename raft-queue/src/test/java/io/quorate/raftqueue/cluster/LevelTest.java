@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.link.v1.JoinRequest;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.Release;
-import io.quorate.raftqueue.api.ReleaseException;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.Upgrade;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Release;
+import io.quorate.raftqueue.api.cluster.ReleaseException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.cluster.membership.LevelTimer;
 import io.quorate.raftqueue.link.JoinClient;
 import java.io.IOException;

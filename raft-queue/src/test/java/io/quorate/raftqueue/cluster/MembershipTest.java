@@ -2,16 +2,16 @@ package io.quorate.raftqueue.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.CatalogChange.DeclareQueue;
-import io.quorate.raftqueue.api.CatalogChange.PutMembership;
-import io.quorate.raftqueue.api.CatalogResult;
-import io.quorate.raftqueue.api.Commit;
-import io.quorate.raftqueue.api.ConsumerOptions;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.Membership.State;
-import io.quorate.raftqueue.api.Outcome;
-import io.quorate.raftqueue.api.PublishOptions;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareQueue;
+import io.quorate.raftqueue.api.catalog.CatalogChange.PutMembership;
+import io.quorate.raftqueue.api.catalog.CatalogResult;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Membership.State;
+import io.quorate.raftqueue.api.message.Commit;
+import io.quorate.raftqueue.api.message.ConsumerOptions;
+import io.quorate.raftqueue.api.message.Outcome;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

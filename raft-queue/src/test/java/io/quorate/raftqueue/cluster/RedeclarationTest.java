@@ -2,10 +2,10 @@ package io.quorate.raftqueue.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.CatalogResult;
-import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.CatalogResult;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.thread.Activity;
 import java.io.IOException;

@@ -3,11 +3,11 @@ package io.quorate.raftqueue.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.Outcome;
-import io.quorate.raftqueue.api.PolicyDefinition;
-import io.quorate.raftqueue.api.PublishOptions;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.message.Outcome;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.nio.file.Path;
 import java.util.List;

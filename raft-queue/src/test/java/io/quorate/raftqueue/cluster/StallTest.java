@@ -2,9 +2,9 @@ package io.quorate.raftqueue.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.HealthCheck;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;

@@ -2,14 +2,14 @@ package io.quorate.raftqueue.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.ConsumerOptions;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.Outcome;
-import io.quorate.raftqueue.api.PublishOptions;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.RemovedException;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.failure.RemovedException;
+import io.quorate.raftqueue.api.message.ConsumerOptions;
+import io.quorate.raftqueue.api.message.Outcome;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.api.system.FreePort;
 import java.nio.file.Path;
 import java.time.Duration;

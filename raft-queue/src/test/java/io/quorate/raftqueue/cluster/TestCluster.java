@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.DeadLetterFormat;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.login.LoginBackends;
+import io.quorate.raftqueue.api.message.DeadLetterFormat;
 import io.quorate.raftqueue.api.system.FreePort;
 import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.cluster.backup.BackupRestore;
@@ -16,8 +16,8 @@ import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.membership.ClusterJoin;
 import io.quorate.raftqueue.link.LinkSettings;
 import io.quorate.raftqueue.queue.storage.PagingSettings;
-import io.quorate.raftqueue.raft.ratis.RatisConfig;
 import io.quorate.raftqueue.raft.ratis.RatisNode;
+import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.shard.ShardSettings;
 import java.io.IOException;
@@ -356,7 +356,7 @@ final class TestCluster implements AutoCloseable {
   /** As {@link #await}, and prints the state of each node after a timeout. */
   void awaitOrTell(BooleanSupplier condition) {
     try {
-      await(condition);
+      await(Duration.ofSeconds(90), condition); // a busy machine starts seven nodes slowly
     } catch (AssertionError | ConditionTimeoutException e) {
       members.forEach((id, member) -> System.err.println("node " + id + ": " + member));
       throw e;

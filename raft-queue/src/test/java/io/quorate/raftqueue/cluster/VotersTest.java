@@ -3,10 +3,10 @@ package io.quorate.raftqueue.cluster;
 import static io.quorate.raftqueue.cluster.MembershipTest.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.CatalogChange.PutMembership;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.Membership.State;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.CatalogChange.PutMembership;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Membership.State;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.nio.file.Path;

@@ -7,7 +7,7 @@ import io.quorate.link.v1.JoinReply;
 import io.quorate.link.v1.JoinRequest;
 import io.quorate.link.v1.Ping;
 import io.quorate.link.v1.ToNode;
-import io.quorate.raftqueue.api.ReleaseException;
+import io.quorate.raftqueue.api.cluster.ReleaseException;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;

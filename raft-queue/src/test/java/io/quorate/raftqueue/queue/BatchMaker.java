@@ -38,7 +38,7 @@ import io.quorate.log.v1.Transaction;
 import io.quorate.log.v1.TransactionId;
 import io.quorate.message.v1.Feedback;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.cluster.Release;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -10,7 +10,7 @@ import io.quorate.log.v1.ForgetKeys;
 import io.quorate.log.v1.KeyRule;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Run;
-import io.quorate.raftqueue.api.KeyHeaders;
+import io.quorate.raftqueue.api.catalog.KeyHeaders;
 import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.log.v1.Producer;
 import io.quorate.log.v1.QueueRecord;
+import io.quorate.raftqueue.digest.Digest;
 import io.quorate.raftqueue.queue.Producers.Answer;
-import io.quorate.raftqueue.queue.storage.Digest;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

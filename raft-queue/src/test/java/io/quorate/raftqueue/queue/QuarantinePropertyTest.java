@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.Quarantine;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.queue.BatchMaker.Kind;
 import io.quorate.raftqueue.queue.BatchMaker.Step;
 import io.quorate.raftqueue.queue.QuarantineOrders.Order;

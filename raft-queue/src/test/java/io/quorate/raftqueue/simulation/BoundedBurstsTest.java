@@ -133,7 +133,9 @@ class BoundedBurstsTest {
     script.addAll(List.of("bounds unacked=16", "consume n1 c1 credit=0"));
     publish(40, "");
     Logger logger =
-        (Logger) LoggerFactory.getLogger("io.quorate.raftqueue.queue.leader.StoppedConsumersLog");
+        (Logger)
+            LoggerFactory.getLogger(
+                "io.quorate.raftqueue.queue.leader.consumers.StoppedConsumersLog");
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.start();
     logger.addAppender(log);

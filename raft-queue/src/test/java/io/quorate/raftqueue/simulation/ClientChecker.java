@@ -2,8 +2,8 @@ package io.quorate.raftqueue.simulation;
 
 import io.quorate.log.v1.Enqueue;
 import io.quorate.message.v1.Delivery;
-import io.quorate.raftqueue.api.Outcome;
-import io.quorate.raftqueue.api.QueueSettings.Overflow;
+import io.quorate.raftqueue.api.catalog.QueueSettings.Overflow;
+import io.quorate.raftqueue.api.message.Outcome;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;

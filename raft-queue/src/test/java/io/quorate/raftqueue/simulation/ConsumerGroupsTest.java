@@ -2,8 +2,8 @@ package io.quorate.raftqueue.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.Streams;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.message.Streams;
 import io.quorate.raftqueue.api.stream.GroupMember;
 import io.quorate.raftqueue.api.stream.StreamTracking;
 import java.util.ArrayList;

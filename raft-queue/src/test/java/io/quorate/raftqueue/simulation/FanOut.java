@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.simulation;
 
 import io.quorate.log.v1.Enqueue;
-import io.quorate.raftqueue.api.Outcome;
+import io.quorate.raftqueue.api.message.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.simulation;
 
-import io.quorate.raftqueue.api.Release;
-import io.quorate.raftqueue.queue.leader.LeaderContext.Bounds;
+import io.quorate.raftqueue.api.cluster.Release;
+import io.quorate.raftqueue.queue.leader.context.LeaderContext.Bounds;
 import java.util.SplittableRandom;
 
 /**

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.log.v1.Enqueue;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.client.ShardClient;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

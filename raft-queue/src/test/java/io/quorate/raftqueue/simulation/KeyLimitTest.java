@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.quorate.log.v1.Enqueue;
-import io.quorate.raftqueue.api.KeyHeaders;
-import io.quorate.raftqueue.api.Outcome;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.KeyHeaders;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.shard.KeyBudget;
 import java.util.ArrayList;

@@ -4,7 +4,7 @@ import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.KeyRule;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
-import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
 
 /** Gives publishes the defects that lie just outside the excuses of {@link FeatureChecker}. */
 final class KeyMutator {

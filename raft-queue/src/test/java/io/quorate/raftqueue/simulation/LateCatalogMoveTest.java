@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.ConsumerOptions;
-import io.quorate.raftqueue.api.DeliveryListener;
-import io.quorate.raftqueue.api.PublishOptions;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.message.ConsumerOptions;
+import io.quorate.raftqueue.api.message.DeliveryListener;
+import io.quorate.raftqueue.api.message.PublishOptions;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -13,7 +13,7 @@ import io.quorate.log.v1.Run;
 import io.quorate.log.v1.Session;
 import io.quorate.log.v1.SnapshotRecord;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

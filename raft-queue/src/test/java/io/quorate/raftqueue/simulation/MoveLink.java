@@ -4,7 +4,7 @@ import io.quorate.link.v1.FromShard;
 import io.quorate.link.v1.ToShard;
 import io.quorate.raftqueue.client.LeaderRoute;
 import io.quorate.raftqueue.client.ShardClient;
-import io.quorate.raftqueue.queue.leader.FrontendRoute;
+import io.quorate.raftqueue.queue.leader.consumers.FrontendRoute;
 import io.quorate.raftqueue.shard.ShardReplica;
 
 /** From a node to one leadership of a shard. It keeps the order, and loses what is in flight. */

@@ -1,10 +1,10 @@
 package io.quorate.raftqueue.simulation;
 
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.PolicyDefinition;
-import io.quorate.raftqueue.api.QueueMove;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueMove;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.queue.storage.PagingSettings;
 import io.quorate.raftqueue.settings.SettingValues;

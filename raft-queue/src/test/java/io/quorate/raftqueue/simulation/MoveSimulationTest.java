@@ -3,7 +3,7 @@ package io.quorate.raftqueue.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
-import io.quorate.raftqueue.api.CatalogChange;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;

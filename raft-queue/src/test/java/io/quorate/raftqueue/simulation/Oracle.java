@@ -7,7 +7,7 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
 import io.quorate.log.v1.Run;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.Holds;
 import io.quorate.raftqueue.queue.Outbox;

@@ -5,7 +5,7 @@ import io.quorate.link.v1.FromShard;
 import io.quorate.link.v1.ToNode;
 import io.quorate.link.v1.ToShard;
 import io.quorate.raftqueue.link.LinkBudget;
-import io.quorate.raftqueue.queue.leader.FrontendRoute;
+import io.quorate.raftqueue.queue.leader.consumers.FrontendRoute;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.simulation;
 
 import io.quorate.log.v1.Batch;
-import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.queue.Removal;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -8,9 +8,9 @@ import io.quorate.log.v1.Producer;
 import io.quorate.log.v1.Transaction;
 import io.quorate.log.v1.TransactionId;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.Completion;
-import io.quorate.raftqueue.api.Outcome;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.message.Completion;
+import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.queue.Outbox;
 import java.util.Arrays;
 

@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.simulation;
 
 import io.quorate.log.v1.Batch;
-import io.quorate.raftqueue.api.QueueSettings;
-import io.quorate.raftqueue.api.QueueSettings.Overflow;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.QueueSettings.Overflow;
 import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.ShardDump;
 import io.quorate.raftqueue.queue.ShardState;

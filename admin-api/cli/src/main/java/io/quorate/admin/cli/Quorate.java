@@ -3,7 +3,7 @@ package io.quorate.admin.cli;
 import com.google.gson.JsonElement;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.cluster.Release;
 import java.io.PrintWriter;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;

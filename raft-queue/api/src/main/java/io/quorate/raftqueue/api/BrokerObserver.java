@@ -10,7 +10,7 @@ public interface BrokerObserver {
 
   /**
    * A definition of the catalog was created, replaced or deleted. Both sides are of one class, such
-   * as {@link QueueDefinition}.
+   * as {@code QueueDefinition}.
    */
   record Change(@Nullable Object before, @Nullable Object after) {}
 

@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.api;
 
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.RoutedMessage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

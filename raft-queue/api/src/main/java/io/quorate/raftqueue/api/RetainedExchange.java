@@ -1,6 +1,14 @@
 package io.quorate.raftqueue.api;
 
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.InternalQueues;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.RoutedMessage;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -2,8 +2,8 @@ package io.quorate.raftqueue.catalog.replica;
 
 import io.quorate.link.v1.CatalogRequest;
 import io.quorate.log.v1.CatalogProposal;
-import io.quorate.raftqueue.api.CatalogResult;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.catalog.CatalogResult;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.catalog.CommandResult;
 import io.quorate.raftqueue.catalog.ProposalFilter;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.catalog.routing;
 
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.catalog.routing;
 
-import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.KeyHeaders;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.KeyHeaders;
 import org.jspecify.annotations.Nullable;
 
 /** An exchange with the bindings of which it is the source. */
@@ -45,7 +45,7 @@ public final class ExchangeNode implements Destination {
     return definition;
   }
 
-  /** See {@link io.quorate.raftqueue.api.Catalog#deduplicationId}. */
+  /** See {@link io.quorate.raftqueue.api.catalog.Catalog#deduplicationId}. */
   public long deduplicationId() {
     return deduplicationId;
   }

@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.catalog.routing;
 
-import io.quorate.raftqueue.api.DelayHeader;
-import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.KeyHeaders;
+import io.quorate.raftqueue.api.catalog.DelayHeader;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.KeyHeaders;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;

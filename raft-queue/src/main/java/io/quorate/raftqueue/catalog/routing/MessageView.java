@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.catalog.routing;
 
-import io.quorate.raftqueue.api.RoutedMessage;
+import io.quorate.raftqueue.api.catalog.RoutedMessage;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

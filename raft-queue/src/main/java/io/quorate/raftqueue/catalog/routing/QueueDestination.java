@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.catalog.routing;
 
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRole;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRole;
 import java.util.List;
 
 /**

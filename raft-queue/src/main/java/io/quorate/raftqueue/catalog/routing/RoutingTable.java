@@ -1,11 +1,11 @@
 package io.quorate.raftqueue.catalog.routing;
 
-import io.quorate.raftqueue.api.InternalQueues;
-import io.quorate.raftqueue.api.KeyHeaders;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.QueueRole;
-import io.quorate.raftqueue.api.RoutedMessage;
+import io.quorate.raftqueue.api.catalog.InternalQueues;
+import io.quorate.raftqueue.api.catalog.KeyHeaders;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.RoutedMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.catalog.routing;
 
-import static io.quorate.raftqueue.api.FieldValues.isInteger;
+import static io.quorate.raftqueue.api.catalog.FieldValues.isInteger;
 
 import java.math.BigDecimal;
 import java.util.Arrays;

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.catalog.routing;
 
-import io.quorate.raftqueue.api.MqttBinding;
+import io.quorate.raftqueue.api.catalog.MqttBinding;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;

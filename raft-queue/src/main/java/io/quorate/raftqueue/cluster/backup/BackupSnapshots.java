@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.quorate.link.v1.SnapshotFile;
 import io.quorate.link.v1.SnapshotReply;
 import io.quorate.link.v1.SnapshotRequest;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.catalog.CatalogSnapshot;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;

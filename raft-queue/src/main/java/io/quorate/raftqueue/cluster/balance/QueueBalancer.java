@@ -1,12 +1,12 @@
 package io.quorate.raftqueue.cluster.balance;
 
 import io.quorate.link.v1.Ping;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.QueueMove;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.admin.Upgrade;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.QueueMove;
+import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;

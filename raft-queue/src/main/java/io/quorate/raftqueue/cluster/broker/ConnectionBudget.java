@@ -1,11 +1,11 @@
 package io.quorate.raftqueue.cluster.broker;
 
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.AppendedEntries;
-import io.quorate.raftqueue.api.MessageSize;
-import io.quorate.raftqueue.api.PublisherBudget;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.memory.PublisherBudget;
+import io.quorate.raftqueue.api.message.AppendedEntries;
+import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.limits.PublisherFlowControl;
 import io.quorate.raftqueue.limits.ShardBudget;
 import java.util.HashMap;

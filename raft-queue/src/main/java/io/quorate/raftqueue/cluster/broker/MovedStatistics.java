@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.cluster.broker;
 
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.cluster.broker;
 
-import io.quorate.raftqueue.api.Commit;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.message.Commit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.cluster.config;
 
-import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.nio.file.Path;

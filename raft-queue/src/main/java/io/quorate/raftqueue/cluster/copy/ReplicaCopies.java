@@ -7,7 +7,7 @@ import io.quorate.link.v1.CopyReply;
 import io.quorate.link.v1.CopyRequest;
 import io.quorate.link.v1.FromNode;
 import io.quorate.link.v1.SnapshotData;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import io.quorate.raftqueue.cluster.peer.Members;
 import io.quorate.raftqueue.cluster.peer.NodeRpc;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.cluster.health;
 
-import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.limits.PublisherFlowControl;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,10 +2,10 @@ package io.quorate.raftqueue.cluster.health;
 
 import io.quorate.link.v1.DiskReport;
 import io.quorate.link.v1.Ping;
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.admin.DiskForecast;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

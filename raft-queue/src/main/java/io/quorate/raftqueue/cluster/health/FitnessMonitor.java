@@ -1,10 +1,10 @@
 package io.quorate.raftqueue.cluster.health;
 
 import io.quorate.link.v1.Ping;
-import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.admin.Redundancy;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.copy.ReplicaCopies;

@@ -1,10 +1,10 @@
 package io.quorate.raftqueue.cluster.health;
 
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.ReaderHalt;
-import io.quorate.raftqueue.api.Streams;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.message.ReaderHalt;
+import io.quorate.raftqueue.api.message.Streams;
 import io.quorate.raftqueue.api.stream.StreamStats;
 import io.quorate.raftqueue.api.system.PlainText;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.cluster.health;
 
-import io.quorate.raftqueue.api.MemoryBudget;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.memory.MemoryBudget;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.cluster.health;
 
-import io.quorate.raftqueue.api.QueueDefinition;
 import io.quorate.raftqueue.api.admin.HealthCheck;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.system.PlainText;
 import io.quorate.raftqueue.fitness.Fitness;
 import io.quorate.raftqueue.thread.Progress;

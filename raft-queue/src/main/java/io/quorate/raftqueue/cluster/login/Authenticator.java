@@ -2,14 +2,14 @@ package io.quorate.raftqueue.cluster.login;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.Login;
-import io.quorate.raftqueue.api.LoginRequest;
-import io.quorate.raftqueue.api.PasswordHash;
-import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.login.CheckCache;
+import io.quorate.raftqueue.api.login.Login;
 import io.quorate.raftqueue.api.login.LoginBackends;
+import io.quorate.raftqueue.api.login.LoginRequest;
 import io.quorate.raftqueue.api.login.Turns;
+import io.quorate.raftqueue.api.rights.PasswordHash;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -2,10 +2,10 @@ package io.quorate.raftqueue.cluster.membership;
 
 import io.quorate.link.v1.JoinReply;
 import io.quorate.link.v1.JoinRequest;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Release;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.catalog.CatalogCodec;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;

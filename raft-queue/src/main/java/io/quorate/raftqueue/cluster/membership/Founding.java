@@ -1,9 +1,9 @@
 package io.quorate.raftqueue.cluster.membership;
 
 import io.quorate.link.v1.Origin;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

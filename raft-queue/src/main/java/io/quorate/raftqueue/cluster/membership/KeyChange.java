@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.cluster.membership;
 
-import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.api.tls.ClusterKey;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.cluster.membership;
 
-import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.peer.Members;
 import io.quorate.raftqueue.fitness.Ailment;

@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.cluster.membership;
 
-import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.Upgrade;
+import io.quorate.raftqueue.api.cluster.Release;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -2,8 +2,8 @@ package io.quorate.raftqueue.cluster.membership;
 
 import io.quorate.link.v1.GroupPlan;
 import io.quorate.link.v1.RecoveryPlan;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.Membership.State;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Membership.State;
 import io.quorate.raftqueue.cluster.recovery.Recovery;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,11 +2,11 @@ package io.quorate.raftqueue.cluster.membership;
 
 import io.quorate.link.v1.Location;
 import io.quorate.link.v1.RecoveryPlan;
-import io.quorate.raftqueue.api.CatalogChange.PutMembership;
-import io.quorate.raftqueue.api.ClusterId;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.Membership.State;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.catalog.CatalogChange.PutMembership;
+import io.quorate.raftqueue.api.cluster.ClusterId;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Membership.State;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.cluster.membership;
 
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.Membership.State;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Membership.State;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.HashSet;
 import java.util.List;

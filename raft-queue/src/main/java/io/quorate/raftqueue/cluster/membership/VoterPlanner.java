@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.cluster.membership;
 
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.Membership.Node;
-import io.quorate.raftqueue.api.Membership.State;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Membership.Node;
+import io.quorate.raftqueue.api.cluster.Membership.State;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

@@ -2,9 +2,9 @@ package io.quorate.raftqueue.cluster.peer;
 
 import com.google.protobuf.TextFormat;
 import io.quorate.log.v1.StoredMembership;
-import io.quorate.raftqueue.api.ClusterId;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.cluster.ClusterId;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.catalog.CatalogCodec;
 import io.quorate.raftqueue.catalog.LocalCatalog;

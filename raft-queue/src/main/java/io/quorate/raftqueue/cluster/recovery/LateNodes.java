@@ -2,8 +2,8 @@ package io.quorate.raftqueue.cluster.recovery;
 
 import io.quorate.link.v1.FromNode;
 import io.quorate.link.v1.Removed;
-import io.quorate.raftqueue.api.Membership;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.cluster.peer.Members;
 import io.quorate.raftqueue.cluster.peer.NodeLinks;
 import io.quorate.raftqueue.raft.RaftNode;

@@ -5,7 +5,7 @@ import io.quorate.link.v1.RecoveryPlan;
 import io.quorate.link.v1.RecoveryQuery;
 import io.quorate.link.v1.RecoveryReply;
 import io.quorate.link.v1.ReplicaReport;
-import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.peer.Members;
 import io.quorate.raftqueue.cluster.peer.NodeLinks;

@@ -4,7 +4,7 @@ import io.quorate.link.v1.CatalogApplied;
 import io.quorate.link.v1.CatalogRequest;
 import io.quorate.link.v1.FromNode;
 import io.quorate.link.v1.ToNode;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import io.quorate.raftqueue.cluster.peer.NodeLinks;

@@ -1,13 +1,13 @@
 package io.quorate.raftqueue.cluster.replica;
 
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.QueuePlaces;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.QueuePlaces;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
-import io.quorate.raftqueue.queue.leader.MoveContext;
+import io.quorate.raftqueue.queue.leader.context.MoveContext;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

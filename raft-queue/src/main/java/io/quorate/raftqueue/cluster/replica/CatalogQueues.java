@@ -1,16 +1,16 @@
 package io.quorate.raftqueue.cluster.replica;
 
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.NameRange;
-import io.quorate.raftqueue.api.QueueArgument;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRole;
-import io.quorate.raftqueue.api.QueueSettings;
-import io.quorate.raftqueue.api.VhostBytes;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.NameRange;
+import io.quorate.raftqueue.api.catalog.QueueArgument;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.memory.VhostBytes;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
-import io.quorate.raftqueue.queue.leader.MoveContext;
-import io.quorate.raftqueue.queue.leader.QueueDefinitions;
+import io.quorate.raftqueue.queue.leader.context.MoveContext;
+import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

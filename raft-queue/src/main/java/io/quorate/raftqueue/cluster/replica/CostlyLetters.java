@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.cluster.replica;
 
-import io.quorate.raftqueue.api.BoundedRouting;
+import io.quorate.raftqueue.api.catalog.BoundedRouting;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 

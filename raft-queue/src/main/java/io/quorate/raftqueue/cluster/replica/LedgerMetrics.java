@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.queue.Ledger;
 import io.quorate.raftqueue.shard.ShardReplica;
 import java.util.ArrayList;

@@ -1,15 +1,15 @@
 package io.quorate.raftqueue.cluster.replica;
 
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.BindingDefinition;
-import io.quorate.raftqueue.api.BoundedRouting;
 import io.quorate.raftqueue.api.CurrentCatalog;
-import io.quorate.raftqueue.api.DeadLetterFormat;
-import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.QueueSettings;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.BoundedRouting;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.message.DeadLetterFormat;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import java.util.HashSet;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.quorate.raftqueue.cluster.replica;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.quorate.raftqueue.api.CatalogDiffersException;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.failure.CatalogDiffersException;
 import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
@@ -11,8 +11,8 @@ import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.peer.Members;
 import io.quorate.raftqueue.cluster.replica.DifferingReplicas.Step;
 import io.quorate.raftqueue.raft.RaftGroup;
-import io.quorate.raftqueue.raft.ratis.RatisConfig;
 import io.quorate.raftqueue.raft.ratis.RatisNode;
+import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
 import io.quorate.raftqueue.shard.ShardReplica;
 import io.quorate.raftqueue.shard.ShardSettings;
 import io.quorate.raftqueue.shard.UnreplicatedGroup;

@@ -7,7 +7,7 @@ import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import io.quorate.raftqueue.cluster.peer.NodeLinks;
 import io.quorate.raftqueue.link.PeerLink;
-import io.quorate.raftqueue.queue.leader.FrontendRoute;
+import io.quorate.raftqueue.queue.leader.consumers.FrontendRoute;
 import io.quorate.raftqueue.shard.ShardReplica;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,7 @@ package io.quorate.raftqueue.cluster.stream;
 import io.quorate.link.v1.BlocksQuery.Purpose;
 import io.quorate.link.v1.CopyReply;
 import io.quorate.link.v1.CopyRequest;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.api.stream.StreamCursor;
 import io.quorate.raftqueue.api.stream.StreamFilter;

@@ -1,13 +1,13 @@
 package io.quorate.raftqueue.cluster.stream;
 
 import io.quorate.link.v1.BlocksQuery.Purpose;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.RefusedException.Reason;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.stream.StreamCursor;
 import io.quorate.raftqueue.api.stream.StreamRead;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
-import io.quorate.raftqueue.queue.leader.QueueDefinitions;
+import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -55,7 +55,7 @@ public final class StreamReads {
     this.timeoutNanos = timeoutNanos;
   }
 
-  /** See {@link io.quorate.raftqueue.api.Streams#read}. */
+  /** See {@link io.quorate.raftqueue.api.message.Streams#read}. */
   public CompletableFuture<StreamRead> read(
       QueueRef stream, StreamCursor cursor, StreamRead.Options options) {
     turns.release(cursor);

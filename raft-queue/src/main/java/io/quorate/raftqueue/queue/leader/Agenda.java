@@ -1,12 +1,17 @@
 package io.quorate.raftqueue.queue.leader;
 
-import io.quorate.raftqueue.api.NameRange;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRole;
-import io.quorate.raftqueue.api.QueueSettings;
+import io.quorate.raftqueue.api.catalog.NameRange;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.queue.Outbox;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.ShardState;
+import io.quorate.raftqueue.queue.leader.context.LeaderContext;
+import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
+import io.quorate.raftqueue.queue.leader.limits.Deduplication;
+import io.quorate.raftqueue.queue.leader.limits.LengthLimit;
+import io.quorate.raftqueue.queue.leader.streams.Retention;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.stream.StreamState;

@@ -5,8 +5,19 @@ import io.quorate.log.v1.ForgetRefused;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
 import io.quorate.raftqueue.queue.SessionState;
-import io.quorate.raftqueue.queue.leader.FailedDecisions.Attempt;
-import io.quorate.raftqueue.queue.leader.UnackedMessages.Unacked;
+import io.quorate.raftqueue.queue.leader.consumers.FrontendSession;
+import io.quorate.raftqueue.queue.leader.consumers.Unacked;
+import io.quorate.raftqueue.queue.leader.context.FailedDecisions;
+import io.quorate.raftqueue.queue.leader.context.FailedDecisions.Attempt;
+import io.quorate.raftqueue.queue.leader.context.LeaderContext;
+import io.quorate.raftqueue.queue.leader.context.Operations;
+import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
+import io.quorate.raftqueue.queue.leader.lifecycle.QueueLeader;
+import io.quorate.raftqueue.queue.leader.lifecycle.QueueLeaders;
+import io.quorate.raftqueue.queue.leader.limits.VhostQuota;
+import io.quorate.raftqueue.queue.leader.moves.ShardMoves;
+import io.quorate.raftqueue.queue.leader.transactions.Transactions;
+import io.quorate.raftqueue.queue.leader.turns.Act;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -28,7 +39,7 @@ final class Decisions {
   /** How much an operation depends on the catalog's lease. */
   private enum Need {
     NONE,
-    /** It can keep its messages instead: see {@link Removals.Reason#ACKED}. */
+    /** It can keep its messages instead: see {@code Removals.Reason.ACKED}. */
     WANTED,
     REQUIRED
   }

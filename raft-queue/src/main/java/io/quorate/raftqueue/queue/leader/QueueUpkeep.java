@@ -2,6 +2,12 @@ package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.log.v1.DeleteQueue;
 import io.quorate.log.v1.Operation;
+import io.quorate.raftqueue.queue.leader.context.LeaderContext;
+import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
+import io.quorate.raftqueue.queue.leader.handover.FrontendSessions;
+import io.quorate.raftqueue.queue.leader.lifecycle.QueueLeader;
+import io.quorate.raftqueue.queue.leader.lifecycle.QueueLeaders;
+import io.quorate.raftqueue.queue.leader.turns.Phase;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
 

@@ -2,9 +2,14 @@ package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.link.v1.QueueDetails;
 import io.quorate.link.v1.StatsReply;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRole;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.leader.context.LeaderContext;
+import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
+import io.quorate.raftqueue.queue.leader.lifecycle.QueueLeader;
+import io.quorate.raftqueue.queue.leader.lifecycle.QueueLeaders;
+import io.quorate.raftqueue.queue.leader.turns.Phase;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

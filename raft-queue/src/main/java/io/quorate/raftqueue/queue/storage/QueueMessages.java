@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue.storage;
 
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.digest.Digest;
 import java.util.Collections;
 import java.util.List;
 import java.util.NavigableSet;

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue.storage;
 
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.digest.Digest;
 
 /** Counters of all queues of a {@link MessageStore}. For one thread. */
 final class Totals {

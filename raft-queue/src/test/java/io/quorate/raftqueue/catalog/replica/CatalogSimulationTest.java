@@ -3,12 +3,12 @@ package io.quorate.raftqueue.catalog.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.link.v1.CatalogRequest;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.CatalogResult;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.CatalogResult;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.lang.reflect.Proxy;

@@ -3,10 +3,10 @@ package io.quorate.raftqueue.catalog.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.RoutedMessage;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.RoutedMessage;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;

@@ -2,11 +2,11 @@ package io.quorate.raftqueue.catalog.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.ExchangeDefinition;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.RoutedMessage;
-import io.quorate.raftqueue.api.TransitQueue;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.RoutedMessage;
+import io.quorate.raftqueue.api.catalog.TransitQueue;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;

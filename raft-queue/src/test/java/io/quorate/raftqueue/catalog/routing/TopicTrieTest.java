@@ -2,9 +2,9 @@ package io.quorate.raftqueue.catalog.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.MqttBinding;
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.MqttBinding;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

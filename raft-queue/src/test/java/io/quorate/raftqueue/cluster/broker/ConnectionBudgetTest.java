@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.MessageSize;
-import io.quorate.raftqueue.api.PublisherBudget;
-import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.memory.PublisherBudget;
+import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.cluster.health.BudgetProblems;
 import io.quorate.raftqueue.limits.PublisherFlowControl;
 import java.util.ArrayDeque;

@@ -3,8 +3,8 @@ package io.quorate.raftqueue.cluster.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import java.lang.reflect.Proxy;
 import java.util.List;

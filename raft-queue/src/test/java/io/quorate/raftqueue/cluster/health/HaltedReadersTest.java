@@ -2,10 +2,10 @@ package io.quorate.raftqueue.cluster.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.ReaderHalt;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.message.ReaderHalt;
 import io.quorate.raftqueue.api.stream.StreamStats;
 import io.quorate.raftqueue.cluster.broker.ClusterStreams;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.quorate.raftqueue.cluster.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.MemoryBudget;
-import io.quorate.raftqueue.api.MemoryPool;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.memory.MemoryBudget;
+import io.quorate.raftqueue.api.memory.MemoryPool;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

@@ -2,10 +2,10 @@ package io.quorate.raftqueue.cluster.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.QueueRef;
 import io.quorate.raftqueue.api.admin.HealthCheck;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.cluster.health.Watchdog.Role;
 import io.quorate.raftqueue.fitness.Fitness;
 import io.quorate.raftqueue.thread.CountedProgress;

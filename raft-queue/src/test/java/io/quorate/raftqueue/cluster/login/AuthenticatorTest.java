@@ -3,12 +3,12 @@ package io.quorate.raftqueue.cluster.login;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.LoginRequest;
-import io.quorate.raftqueue.api.PasswordHash;
-import io.quorate.raftqueue.api.PasswordHash.Algorithm;
-import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.login.LoginBackends;
+import io.quorate.raftqueue.api.login.LoginRequest;
+import io.quorate.raftqueue.api.rights.PasswordHash;
+import io.quorate.raftqueue.api.rights.PasswordHash.Algorithm;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;

@@ -2,9 +2,9 @@ package io.quorate.raftqueue.cluster.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.fitness.Ailment;
 import io.quorate.raftqueue.fitness.FitnessReport;

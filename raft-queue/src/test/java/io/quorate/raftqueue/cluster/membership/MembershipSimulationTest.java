@@ -2,10 +2,10 @@ package io.quorate.raftqueue.cluster.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.Membership.Node;
-import io.quorate.raftqueue.api.Membership.State;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Membership.Node;
+import io.quorate.raftqueue.api.cluster.Membership.State;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.ArrayList;
 import java.util.HashMap;

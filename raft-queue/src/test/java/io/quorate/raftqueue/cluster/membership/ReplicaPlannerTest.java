@@ -2,9 +2,9 @@ package io.quorate.raftqueue.cluster.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.Membership.Node;
-import io.quorate.raftqueue.api.Membership.State;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Membership.Node;
+import io.quorate.raftqueue.api.cluster.Membership.State;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -2,7 +2,7 @@ package io.quorate.raftqueue.cluster.peer;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.link.LinkIdentity;
 import io.quorate.raftqueue.link.PeerLink;
 import io.quorate.raftqueue.link.RecordingListener;

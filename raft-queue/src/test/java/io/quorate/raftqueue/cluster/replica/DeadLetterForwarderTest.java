@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.log.v1.Drop;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.DeadLetterFormat;
+import io.quorate.raftqueue.api.message.DeadLetterFormat;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.cluster.peer.ClusterClock;
 import io.quorate.raftqueue.queue.DeadLetter;

@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.simulation.liveness;
 
-import static io.quorate.raftqueue.raft.ratis.LeaseParts.MIN_MS;
+import static io.quorate.raftqueue.raft.ratis.appends.LeaseParts.MIN_MS;
 
-import io.quorate.raftqueue.raft.ratis.LeaseParts;
+import io.quorate.raftqueue.raft.ratis.appends.LeaseParts;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;

@@ -2,9 +2,9 @@ package io.quorate.raftqueue.simulation.liveness;
 
 import com.google.protobuf.ByteString;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.MessageSize;
-import io.quorate.raftqueue.api.PublisherBudget;
-import io.quorate.raftqueue.api.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.memory.PublisherBudget;
+import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.cluster.ClusterParts;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import java.util.LinkedHashMap;

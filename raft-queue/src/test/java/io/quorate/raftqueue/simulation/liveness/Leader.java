@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.simulation.liveness;
 
 import io.quorate.raftqueue.raft.election.Election;
-import io.quorate.raftqueue.raft.ratis.LeaseParts;
+import io.quorate.raftqueue.raft.ratis.appends.LeaseParts;
 import io.quorate.raftqueue.shard.EntryWindow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

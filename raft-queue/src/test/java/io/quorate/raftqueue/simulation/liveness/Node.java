@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.simulation.liveness;
 
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.Release;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.cluster.ClusterParts;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import io.quorate.raftqueue.fitness.Ailment;
@@ -14,7 +14,7 @@ import io.quorate.raftqueue.limits.NodeAlarms;
 import io.quorate.raftqueue.limits.PublisherFlowControl;
 import io.quorate.raftqueue.raft.election.Election;
 import io.quorate.raftqueue.raft.election.ElectionClock;
-import io.quorate.raftqueue.raft.ratis.LeaseParts;
+import io.quorate.raftqueue.raft.ratis.appends.LeaseParts;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.EnumSet;

@@ -2,7 +2,7 @@ package io.quorate.raftqueue.simulation.liveness;
 
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.raft.election.Election;
-import io.quorate.raftqueue.raft.ratis.LeaseParts;
+import io.quorate.raftqueue.raft.ratis.appends.LeaseParts;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.quorate.raftqueue.simulation.liveness;
 
 import io.quorate.raftqueue.raft.election.Election;
 import io.quorate.raftqueue.raft.election.Election.Answer;
-import io.quorate.raftqueue.raft.ratis.LeaseParts;
+import io.quorate.raftqueue.raft.ratis.appends.LeaseParts;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.log.v1.Enqueue;
 import io.quorate.message.v1.Delivery;
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.ConsumerOptions;
-import io.quorate.raftqueue.api.DeliveryListener;
-import io.quorate.raftqueue.api.Outcome;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.VhostDefinition;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.message.ConsumerOptions;
+import io.quorate.raftqueue.api.message.DeliveryListener;
+import io.quorate.raftqueue.api.message.Outcome;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -10,7 +10,7 @@ import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.api.stream.StreamCursor;
 import io.quorate.raftqueue.api.stream.StreamFilter;
 import io.quorate.raftqueue.api.system.DurableFiles;
-import io.quorate.raftqueue.queue.storage.Digest;
+import io.quorate.raftqueue.digest.Digest;
 import io.quorate.raftqueue.stream.Segment;
 import io.quorate.raftqueue.stream.StreamState;
 import io.quorate.raftqueue.stream.Surplus;

@@ -3,7 +3,7 @@ package io.quorate.admin.cli.rabbitmq;
 import io.quorate.admin.cli.PrintableWriter;
 import io.quorate.admin.cli.RabbitMqHints;
 import io.quorate.admin.cli.Table;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.cluster.Release;
 import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.api.access;
 
-import io.quorate.raftqueue.api.QueueDefinition;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import org.jspecify.annotations.Nullable;
 
 /**

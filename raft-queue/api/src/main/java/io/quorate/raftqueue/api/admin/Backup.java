@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.api.admin;
 
 import com.google.protobuf.ByteString;
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.concurrent.CompletableFuture;
 
 /**

@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.api.admin;
 
-import io.quorate.raftqueue.api.ParameterDefinition;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.UserDefinition;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.api.admin;
 
-import io.quorate.raftqueue.api.CatalogChange;
-import io.quorate.raftqueue.api.ConsumerHandle;
-import io.quorate.raftqueue.api.QueueStats;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.message.ConsumerHandle;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

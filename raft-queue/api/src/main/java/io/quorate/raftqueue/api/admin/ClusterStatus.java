@@ -1,10 +1,10 @@
 package io.quorate.raftqueue.api.admin;
 
 import com.google.protobuf.ByteString;
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.QueueRef;
-import io.quorate.raftqueue.api.RefusedException;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Release;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.api.admin;
 
-import io.quorate.raftqueue.api.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.system.PlainText;
 import java.util.List;
 import java.util.Locale;

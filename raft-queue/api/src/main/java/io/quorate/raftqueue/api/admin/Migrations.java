@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.api.admin;
 
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;

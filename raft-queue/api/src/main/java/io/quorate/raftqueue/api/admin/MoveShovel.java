@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.api.admin;
 
-import io.quorate.raftqueue.api.ParameterDefinition;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.api.admin;
 
-import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.cluster.Membership;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;

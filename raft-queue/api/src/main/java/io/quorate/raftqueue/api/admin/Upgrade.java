@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.api.admin;
 
-import io.quorate.raftqueue.api.Membership;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Release;
 import java.util.ArrayList;
 import java.util.List;
 

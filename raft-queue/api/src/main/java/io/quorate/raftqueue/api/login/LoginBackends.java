@@ -1,8 +1,6 @@
 package io.quorate.raftqueue.api.login;
 
-import io.quorate.raftqueue.api.Catalog;
-import io.quorate.raftqueue.api.Login;
-import io.quorate.raftqueue.api.LoginRequest;
+import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.thread.Progress;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.api.login;
 
-import io.quorate.raftqueue.api.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.thread.CountedProgress;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import io.quorate.raftqueue.thread.Progress;

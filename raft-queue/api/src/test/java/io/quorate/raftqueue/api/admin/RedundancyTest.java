@@ -2,7 +2,7 @@ package io.quorate.raftqueue.api.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.Membership;
+import io.quorate.raftqueue.api.cluster.Membership;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -1,7 +1,11 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.raft.election.Election;
+import io.quorate.raftqueue.raft.ratis.group.GroupRegistry;
+import io.quorate.raftqueue.raft.ratis.group.RatisGroup;
+import io.quorate.raftqueue.raft.ratis.internals.ReplyExecutor;
 import io.quorate.raftqueue.raft.ratis.lease.Promise;
+import io.quorate.raftqueue.raft.ratis.peers.RaftIdentity;
 import io.quorate.raftqueue.raft.ratis.stream.AppendService;
 import io.quorate.raftqueue.thread.Activity;
 import java.io.IOException;
@@ -17,7 +21,7 @@ import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
 /** Passes the requests of leaders to the replicas of this node. Thread-safe. */
-final class AppendReceiver implements AppendService {
+public final class AppendReceiver implements AppendService {
 
   private static final Pattern REQUEST_ID = Pattern.compile("[0-9a-f-]{36}");
 
@@ -26,13 +30,13 @@ final class AppendReceiver implements AppendService {
 
   private volatile @Nullable RaftServer server;
 
-  AppendReceiver(GroupRegistry groups, RaftIdentity identity) {
+  public AppendReceiver(GroupRegistry groups, RaftIdentity identity) {
     this.groups = groups;
     this.identity = identity;
   }
 
   /** Called once, before the Raft port opens. */
-  void setServer(RaftServer raftServer) {
+  public void setServer(RaftServer raftServer) {
     server = raftServer;
   }
 
@@ -91,7 +95,7 @@ final class AppendReceiver implements AppendService {
    * Returns the group of a request; null if it is unknown.
    *
    * @throws IOException if the request is meant for another node; if the leader is gone for good,
-   *     and its entries would replace later ones; or if the {@link Admission} refuses it
+   *     and its entries would replace later ones; or if the {@code Admission} refuses it
    */
   private @Nullable RatisGroup admitted(RaftRpcRequestProto header, long leaderTerm)
       throws IOException {

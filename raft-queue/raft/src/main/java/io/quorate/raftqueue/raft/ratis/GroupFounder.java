@@ -1,6 +1,8 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.raft.ratis.peers.PeerAddresses;
+import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
 import io.quorate.raftqueue.raft.ratis.storage.SnapshotStore;
 import io.quorate.raftqueue.raft.ratis.storage.VoteFiles;
 import java.io.IOException;

@@ -1,6 +1,9 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import io.quorate.raftqueue.raft.ratis.group.GroupRegistry;
+import io.quorate.raftqueue.raft.ratis.group.RatisGroup;
 import io.quorate.raftqueue.raft.ratis.lease.TransferFlag;
+import io.quorate.raftqueue.raft.ratis.peers.RaftIdentity;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.Executor;
@@ -24,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>A request that is meant for another node is refused, see {@link RaftIdentity}.
- *   <li>The {@link Admission} of the group may refuse a request.
+ *   <li>The {@code Admission} of the group may refuse a request.
  *   <li>A vote is durable, with its directory entry, before its reply is sent.
  *   <li>Votes are sent only if the {@code VoteGuard} of the group permits it. A replica that joins
  *       does not vote before it has a part of the log: its node may have lost its disk.

@@ -10,6 +10,19 @@ import io.quorate.raftqueue.raft.ReplicaSummary;
 import io.quorate.raftqueue.raft.ReplicatedState;
 import io.quorate.raftqueue.raft.election.ElectionClock;
 import io.quorate.raftqueue.raft.election.Floor;
+import io.quorate.raftqueue.raft.ratis.group.ElectionCandidate;
+import io.quorate.raftqueue.raft.ratis.group.ElectionTimer;
+import io.quorate.raftqueue.raft.ratis.group.GroupRegistry;
+import io.quorate.raftqueue.raft.ratis.group.PeerPings;
+import io.quorate.raftqueue.raft.ratis.group.RaftRpcFactory;
+import io.quorate.raftqueue.raft.ratis.group.RatisGroup;
+import io.quorate.raftqueue.raft.ratis.group.RatisProperties;
+import io.quorate.raftqueue.raft.ratis.group.VoteChannels;
+import io.quorate.raftqueue.raft.ratis.internals.RatisCalls;
+import io.quorate.raftqueue.raft.ratis.internals.RatisInternals;
+import io.quorate.raftqueue.raft.ratis.peers.PeerAddresses;
+import io.quorate.raftqueue.raft.ratis.peers.RaftIdentity;
+import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
 import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.raft.ratis.stream.StreamNegotiator;
 import io.quorate.raftqueue.thread.DaemonThreads;
@@ -325,7 +338,7 @@ public final class RatisNode implements RaftNode {
     return groupId(config.cluster(), id);
   }
 
-  static RaftGroupId groupId(String cluster, int id) {
+  public static RaftGroupId groupId(String cluster, int id) {
     String name = "quorate/" + cluster + "/" + id;
     return RaftGroupId.valueOf(UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)));
   }
@@ -398,7 +411,7 @@ public final class RatisNode implements RaftNode {
   }
 
   /** Returns the directory with the files of a group. */
-  Path directory(RaftGroup group) {
+  public Path directory(RaftGroup group) {
     return directory(group.id());
   }
 

@@ -4,6 +4,8 @@ import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.Checksums.Position;
 import io.quorate.raftqueue.raft.ReplicaSummary;
 import io.quorate.raftqueue.raft.election.Floor;
+import io.quorate.raftqueue.raft.ratis.group.RatisGroup;
+import io.quorate.raftqueue.raft.ratis.group.RatisProperties;
 import io.quorate.raftqueue.raft.ratis.storage.CopiedSnapshot;
 import io.quorate.raftqueue.raft.ratis.storage.FloorFiles;
 import io.quorate.raftqueue.raft.ratis.storage.OpenSegment;

@@ -1,5 +1,9 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import io.quorate.raftqueue.raft.ratis.group.GroupMembers;
+import io.quorate.raftqueue.raft.ratis.group.LogSurvey;
+import io.quorate.raftqueue.raft.ratis.group.RatisGroup;
+import io.quorate.raftqueue.raft.ratis.internals.RatisInternals;
 import java.io.IOException;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -12,10 +16,10 @@ import org.apache.ratis.server.storage.RaftStorageMetadata;
 /**
  * Votes for a candidate whose addition this replica has missed. Ratis refuses such a candidate,
  * although it may be the only one with all committed entries. The candidate counts the votes by its
- * own members, which is safe because a voter that has lost entries goes by its {@link
+ * own members, which is safe because a voter that has lost entries goes by its {@code
  * ReplicaFloor}.
  */
-final class UnknownCandidates {
+public final class UnknownCandidates {
   private UnknownCandidates() {}
 
   /**
@@ -23,7 +27,7 @@ final class UnknownCandidates {
    *
    * @throws IOException if the vote cannot be written
    */
-  static RequestVoteReplyProto reconsider(
+  public static RequestVoteReplyProto reconsider(
       RatisGroup group, RequestVoteRequestProto request, RequestVoteReplyProto reply)
       throws IOException {
     RaftServer.Division division = group.machine().division();

@@ -4,6 +4,7 @@ import static io.quorate.raftqueue.raft.ratis.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
 import io.quorate.raftqueue.raft.ratis.storage.OpenSegment;
 import java.io.IOException;
 import java.io.UncheckedIOException;

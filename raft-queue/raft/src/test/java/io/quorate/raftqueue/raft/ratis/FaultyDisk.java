@@ -7,13 +7,13 @@ import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 import org.apache.ratis.util.CodeInjectionForTesting;
 
 /** Runs code before each force of the log segments in a directory, until it is closed. */
-final class FaultyDisk implements AutoCloseable {
-  static final String FAILURE = "fdatasync was made to fail";
+public final class FaultyDisk implements AutoCloseable {
+  public static final String FAILURE = "fdatasync was made to fail";
 
   /**
    * @param fault what it throws is the failure of the force
    */
-  FaultyDisk(Path directory, Callable<?> fault) {
+  public FaultyDisk(Path directory, Callable<?> fault) {
     CodeInjectionForTesting.put(
         SegmentedRaftLogOutputStream.FORCE,
         (segment, unused, none) -> {
@@ -24,7 +24,7 @@ final class FaultyDisk implements AutoCloseable {
         });
   }
 
-  static FaultyDisk failing(Path directory) {
+  public static FaultyDisk failing(Path directory) {
     return new FaultyDisk(
         directory,
         () -> {

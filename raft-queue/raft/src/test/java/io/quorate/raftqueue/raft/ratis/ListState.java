@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import io.quorate.raftqueue.raft.ReplicatedState;
+import io.quorate.raftqueue.raft.ratis.apply.RunningChecksum;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * A replicated list of entries: the text of short entries, the length of long ones. Its snapshots
  * have attachments. A context that is a {@link Runnable} runs while its entry is applied.
  */
-final class ListState implements ReplicatedState {
+public final class ListState implements ReplicatedState {
   private final List<String> entries = new ArrayList<>();
   private final List<Object> contexts = new ArrayList<>();
   private final List<String> events = new ArrayList<>();
@@ -26,7 +27,7 @@ final class ListState implements ReplicatedState {
   private int restores;
   private int snapshots;
 
-  volatile Runnable beforeRestore = () -> {};
+  public volatile Runnable beforeRestore = () -> {};
 
   static String text(ByteBuffer bytes) {
     return bytes.remaining() > 200
@@ -52,7 +53,7 @@ final class ListState implements ReplicatedState {
   }
 
   /** Entries count as applied only when a future completes. */
-  synchronized void completeEntriesWith(CompletableFuture<Void> future) {
+  public synchronized void completeEntriesWith(CompletableFuture<Void> future) {
     applied = future;
   }
 
@@ -118,23 +119,23 @@ final class ListState implements ReplicatedState {
     events.add("failed " + cause);
   }
 
-  synchronized List<String> entries() {
+  public synchronized List<String> entries() {
     return List.copyOf(entries);
   }
 
-  synchronized int size() {
+  public synchronized int size() {
     return entries.size();
   }
 
-  synchronized List<Object> contexts() {
+  public synchronized List<Object> contexts() {
     return List.copyOf(contexts);
   }
 
-  synchronized List<String> events() {
+  public synchronized List<String> events() {
     return List.copyOf(events);
   }
 
-  synchronized int restores() {
+  public synchronized int restores() {
     return restores;
   }
 

@@ -9,7 +9,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 
 /** What a disk or a power cut can do to the open log segment of a stopped replica. */
-enum LogDamage {
+public enum LogDamage {
   NONE,
   /** Half of a further entry follows the last one. */
   TORN_WRITE,
@@ -22,7 +22,7 @@ enum LogDamage {
   /**
    * @param replica the directory of the group
    */
-  void apply(Path replica) throws IOException {
+  public void apply(Path replica) throws IOException {
     if (this == EMPTY_DISK) {
       DurableFiles.delete(replica);
     }

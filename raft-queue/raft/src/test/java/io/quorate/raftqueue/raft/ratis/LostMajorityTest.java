@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.ReplicaSummary;
+import io.quorate.raftqueue.raft.ratis.group.RatisGroup;
+import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
 import io.quorate.raftqueue.raft.ratis.storage.FloorFiles;
 import io.quorate.raftqueue.raft.ratis.storage.VoteFiles;
 import java.nio.charset.StandardCharsets;

@@ -9,6 +9,8 @@ import io.quorate.raftqueue.link.TestPort;
 import io.quorate.raftqueue.link.route.Relay;
 import io.quorate.raftqueue.link.route.Route;
 import io.quorate.raftqueue.raft.RaftGroup;
+import io.quorate.raftqueue.raft.ratis.peers.PeerAddresses;
+import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
 import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.raft.ratis.stream.LeaderStream;
 import java.io.IOException;

@@ -14,31 +14,31 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A port on loopback that forwards each connection to another port, slowly or late. */
-final class SlowPort implements AutoCloseable {
+public final class SlowPort implements AutoCloseable {
   private final ServerSocket server = new ServerSocket();
 
   /** Of each connection and direction; 0 for no limit. */
-  volatile int bytesPerSecond;
+  public volatile int bytesPerSecond;
 
   /** In each direction. Must not fall while bytes are on their way. */
-  volatile int delayMs;
+  public volatile int delayMs;
 
   /** Whether all bytes get lost while the connections stay open, as if the target had no power. */
   volatile boolean isDropping;
 
   /** Whether the next append stream breaks at its first reply, which gets lost. */
-  final AtomicBoolean losesFirstReply = new AtomicBoolean();
+  public final AtomicBoolean losesFirstReply = new AtomicBoolean();
 
   /** Of all connections, in both directions. */
-  final AtomicLong forwardedBytes = new AtomicLong();
+  public final AtomicLong forwardedBytes = new AtomicLong();
 
-  SlowPort(int target) throws IOException {
+  public SlowPort(int target) throws IOException {
     server.setReceiveBufferSize(32 << 10);
     server.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
     DaemonThreads.of(() -> accept(target), "slow-port").start();
   }
 
-  int port() {
+  public int port() {
     return server.getLocalPort();
   }
 

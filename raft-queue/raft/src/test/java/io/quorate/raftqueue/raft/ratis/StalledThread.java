@@ -12,18 +12,18 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 
 /** Holds the first thread that logs a certain text, for the places where Ratis has no hook. */
-final class StalledThread extends TurboFilter implements AutoCloseable {
+public final class StalledThread extends TurboFilter implements AutoCloseable {
   private final LoggerContext logging = (LoggerContext) LoggerFactory.getILoggerFactory();
   private final AtomicBoolean isHeld = new AtomicBoolean();
   private final CompletableFuture<Void> released = new CompletableFuture<>();
   private final String text;
 
-  StalledThread(String text) {
+  public StalledThread(String text) {
     this.text = text;
     logging.addTurboFilter(this);
   }
 
-  boolean isHeld() {
+  public boolean isHeld() {
     return isHeld.get();
   }
 

@@ -4,6 +4,7 @@ import static io.quorate.testing.Polling.within;
 
 import io.quorate.raftqueue.api.system.FreePort;
 import io.quorate.raftqueue.raft.RaftGroup;
+import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -18,34 +19,36 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
 /** Nodes 1..n in this process, each with the given groups, on ephemeral ports and real files. */
-final class TestCluster implements AutoCloseable {
-  static final int GROUP = 0;
-  static final RatisConfig.Limits LIMITS = new RatisConfig.Limits(300, 600, 8 << 20, 1 << 30);
+public final class TestCluster implements AutoCloseable {
+  public static final int GROUP = 0;
+  public static final RatisConfig.Limits LIMITS =
+      new RatisConfig.Limits(300, 600, 8 << 20, 1 << 30);
 
   /**
    * For a test that needs one leader throughout. Followers wait 4 s for it, and it waits 8 s for
    * them. Heartbeats and leases are as with {@link #LIMITS}.
    */
-  static final RatisConfig.Limits STEADY = new RatisConfig.Limits(300, 4_000, 8 << 20, 1 << 30);
+  public static final RatisConfig.Limits STEADY =
+      new RatisConfig.Limits(300, 4_000, 8 << 20, 1 << 30);
 
   /** For a node that votes but must not lead: its turn comes after more than a day. */
-  static final RatisConfig.Limits NEVER_A_CANDIDATE =
+  public static final RatisConfig.Limits NEVER_A_CANDIDATE =
       new RatisConfig.Limits(300, 2_000_000_000, 8 << 20, 1 << 30);
 
-  final class Member {
-    final RatisNode node;
+  public final class Member {
+    public final RatisNode node;
     final Map<Integer, RaftGroup> groups = new HashMap<>();
-    final Map<Integer, ListState> states = new HashMap<>();
+    public final Map<Integer, ListState> states = new HashMap<>();
 
     Member(RatisNode node) {
       this.node = node;
     }
 
-    RaftGroup group() {
+    public RaftGroup group() {
       return groups.get(GROUP);
     }
 
-    ListState state() {
+    public ListState state() {
       return states.get(GROUP);
     }
   }
@@ -54,22 +57,22 @@ final class TestCluster implements AutoCloseable {
   private final List<RatisConfig.Peer> peers = new ArrayList<>();
   private final List<Integer> groupIds;
   private final RatisConfig.Limits limits;
-  final Map<Integer, Member> running = new HashMap<>();
+  public final Map<Integer, Member> running = new HashMap<>();
 
   /** The cluster ids of the nodes that do not have the id "one". */
-  final Map<Integer, String> clusterIds = new ConcurrentHashMap<>();
+  public final Map<Integer, String> clusterIds = new ConcurrentHashMap<>();
 
   /** The limits of the nodes that differ from the others. */
-  final Map<Integer, RatisConfig.Limits> ownLimits = new HashMap<>();
+  public final Map<Integer, RatisConfig.Limits> ownLimits = new HashMap<>();
 
   /** What stands before the port of a node, for the other nodes. Fill it before they start. */
-  final Map<Integer, SlowPort> slowPorts = new HashMap<>();
+  public final Map<Integer, SlowPort> slowPorts = new HashMap<>();
 
-  TestCluster(Path directory, int nodes) throws IOException {
+  public TestCluster(Path directory, int nodes) throws IOException {
     this(directory, nodes, List.of(GROUP), LIMITS);
   }
 
-  TestCluster(Path directory, int nodes, List<Integer> groupIds, RatisConfig.Limits limits)
+  public TestCluster(Path directory, int nodes, List<Integer> groupIds, RatisConfig.Limits limits)
       throws IOException {
     this.directory = directory;
     this.groupIds = groupIds;
@@ -79,7 +82,7 @@ final class TestCluster implements AutoCloseable {
     }
   }
 
-  static TestCluster started(Path directory, int nodes) throws IOException {
+  public static TestCluster started(Path directory, int nodes) throws IOException {
     TestCluster cluster = new TestCluster(directory, nodes);
     cluster.startAll();
     cluster.awaitCaughtUp();
@@ -87,7 +90,7 @@ final class TestCluster implements AutoCloseable {
   }
 
   /** Starts three nodes whose leader outlasts a stall of the machine, and waits for all of them. */
-  static TestCluster steady(Path directory) throws IOException {
+  public static TestCluster steady(Path directory) throws IOException {
     TestCluster cluster = new TestCluster(directory, 3, List.of(GROUP), STEADY);
     cluster.startAll();
     cluster.awaitCaughtUp();
@@ -95,20 +98,20 @@ final class TestCluster implements AutoCloseable {
   }
 
   /** A founder that started late has an empty replica, which elects nobody if the leader fails. */
-  void awaitCaughtUp() {
+  public void awaitCaughtUp() {
     leader();
     for (Member member : running.values()) {
       await(() -> member.group().standing() == RaftGroup.Standing.CAUGHT_UP);
     }
   }
 
-  void startAll() throws IOException {
+  public void startAll() throws IOException {
     for (RatisConfig.Peer peer : peers) {
       start(peer.node());
     }
   }
 
-  RatisConfig config(int node) {
+  public RatisConfig config(int node) {
     return new RatisConfig(
         "test",
         () -> clusterIds.getOrDefault(node, "one"),
@@ -125,15 +128,15 @@ final class TestCluster implements AutoCloseable {
     return slow == null ? peer : new RatisConfig.Peer(peer.node(), peer.host(), slow.port());
   }
 
-  int port(int node) {
+  public int port(int node) {
     return config(node).self().port();
   }
 
-  Member start(int node) throws IOException {
+  public Member start(int node) throws IOException {
     return start(node, peers.stream().map(RatisConfig.Peer::node).toList());
   }
 
-  Member start(int node, List<Integer> founders) throws IOException {
+  public Member start(int node, List<Integer> founders) throws IOException {
     Member member = new Member(RatisNode.create(config(node), List.of(), Map.of()));
     try {
       for (int id : groupIds) {
@@ -152,23 +155,23 @@ final class TestCluster implements AutoCloseable {
     return member;
   }
 
-  void stop(int node) {
+  public void stop(int node) {
     running.remove(node).node.close();
   }
 
-  Path directory(int node) {
+  public Path directory(int node) {
     Member member = running.get(node);
     return member.node.directory(member.group());
   }
 
   /** Waits until one of the running members leads and may propose. */
-  int leader() {
+  public int leader() {
     AtomicInteger found = new AtomicInteger(); // a second look may find no leader any more
     await(() -> found.updateAndGet(none -> leaderOrZero()) != 0);
     return found.get();
   }
 
-  int leaderOrZero() {
+  public int leaderOrZero() {
     for (Map.Entry<Integer, Member> entry : running.entrySet()) {
       List<String> events = entry.getValue().state().events();
       if (events.lastIndexOf("ready") > events.lastIndexOf("lost")) {
@@ -178,16 +181,16 @@ final class TestCluster implements AutoCloseable {
     return 0;
   }
 
-  Member leading() {
+  public Member leading() {
     return running.get(leader());
   }
 
-  int follower() {
+  public int follower() {
     int leader = leader();
     return running.keySet().stream().filter(node -> node != leader).findFirst().orElseThrow();
   }
 
-  void propose(String text, Object context) throws Exception {
+  public void propose(String text, Object context) throws Exception {
     leading()
         .group()
         .propose(text.getBytes(StandardCharsets.UTF_8), context)
@@ -195,7 +198,7 @@ final class TestCluster implements AutoCloseable {
   }
 
   /** Returns whether an entry was committed. If not, it may be committed later. */
-  boolean tryPropose(String text) {
+  public boolean tryPropose(String text) {
     return leading()
         .group()
         .propose(text.getBytes(StandardCharsets.UTF_8), null)
@@ -204,15 +207,15 @@ final class TestCluster implements AutoCloseable {
         .join();
   }
 
-  void awaitSizeEverywhere(int size) {
+  public void awaitSizeEverywhere(int size) {
     running.values().forEach(member -> await(() -> member.state().size() == size));
   }
 
-  static void await(BooleanSupplier condition) {
+  public static void await(BooleanSupplier condition) {
     await(Duration.ofSeconds(20), condition);
   }
 
-  static void await(Duration limit, BooleanSupplier condition) {
+  public static void await(Duration limit, BooleanSupplier condition) {
     within(limit).pollInterval(Duration.ofMillis(2)).until(condition::getAsBoolean);
   }
 

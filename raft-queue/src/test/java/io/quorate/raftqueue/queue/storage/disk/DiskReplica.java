@@ -10,7 +10,7 @@ import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Run;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.Release;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.ShardState;

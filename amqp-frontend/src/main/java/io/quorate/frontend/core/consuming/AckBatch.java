@@ -1,0 +1,124 @@
+package io.quorate.frontend.core.consuming;
+
+import io.quorate.message.v1.Feedback;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gathers the acks, rejects and requeues of one consumer, or of one {@code basic.get}, during a
+ * burst: the broker is called once for each kind.
+ */
+public final class AckBatch {
+
+  /** What a client says of a delivery. */
+  public enum Kind {
+    ACK,
+    /** Without requeue: the queue drops the message or dead-letters it. */
+    REJECT,
+    REQUEUE
+  }
+
+  private static final class Positions {
+    private long[] positions = {};
+    private int count;
+
+    void add(long position) {
+      if (count == positions.length) {
+        positions = Arrays.copyOf(positions, Math.max(16, count * 2));
+      }
+      positions[count++] = position;
+    }
+
+    long[] take() {
+      long[] taken = Arrays.copyOf(positions, count);
+      count = 0;
+      return taken;
+    }
+  }
+
+  /** Rejected or requeued messages of which a client has said the same. */
+  record Returned(Kind kind, @Nullable Feedback feedback, long[] positions) {}
+
+  private record Remark(Kind kind, Feedback feedback) {}
+
+  private final QueueRef queue;
+  private final long consumerId;
+  private final @Nullable Subscription consumer;
+  private final Positions[] kinds = {new Positions(), new Positions(), new Positions()};
+  private final Map<Remark, Positions> remarks = new HashMap<>();
+
+  /**
+   * @param consumerId identifies the consumer, or the {@code basic.get}, to the broker
+   * @param consumer null for a {@code basic.get}
+   */
+  public AckBatch(QueueRef queue, long consumerId, @Nullable Subscription consumer) {
+    this.queue = queue;
+    this.consumerId = consumerId;
+    this.consumer = consumer;
+  }
+
+  public QueueRef queue() {
+    return queue;
+  }
+
+  public long consumerId() {
+    return consumerId;
+  }
+
+  public @Nullable Subscription consumer() {
+    return consumer;
+  }
+
+  /** Acks of a stream remove nothing: they return credit, and may store an offset. */
+  public boolean isOfStream() {
+    return consumer != null && consumer.isOfStream();
+  }
+
+  /** Null unless its acks store an offset in a stream. */
+  public @Nullable NamedConsumer named() {
+    StreamConsumer stream = consumer == null ? null : consumer.stream();
+    return stream == null ? null : stream.named();
+  }
+
+  boolean isEmpty() {
+    return kinds[0].count + kinds[1].count + kinds[2].count == 0 && remarks.isEmpty();
+  }
+
+  void add(Kind kind, long position, @Nullable Feedback feedback) {
+    Positions positions =
+        feedback == null
+            ? kinds[kind.ordinal()]
+            : remarks.computeIfAbsent(new Remark(kind, feedback), key -> new Positions());
+    positions.add(position);
+  }
+
+  /** All but the acks, the oldest messages first; the batch forgets them. */
+  List<Returned> takeReturned() {
+    if (kinds[Kind.REJECT.ordinal()].count + kinds[Kind.REQUEUE.ordinal()].count == 0
+        && remarks.isEmpty()) {
+      return List.of();
+    }
+    List<Returned> all = new ArrayList<>();
+    all.add(new Returned(Kind.REJECT, null, take(Kind.REJECT)));
+    all.add(new Returned(Kind.REQUEUE, null, take(Kind.REQUEUE)));
+    remarks.forEach((key, some) -> all.add(new Returned(key.kind(), key.feedback(), some.take())));
+    remarks.clear();
+    all.removeIf(some -> some.positions().length == 0);
+    all.stream()
+        .filter(some -> some.kind() == Kind.REQUEUE)
+        .forEach(some -> Arrays.sort(some.positions()));
+    all.sort(Comparator.comparingLong(some -> some.positions()[0]));
+    return all;
+  }
+
+  /** The positions of one kind, in the order in which they were added; the batch forgets them. */
+  long[] take(Kind kind) {
+    return kinds[kind.ordinal()].take();
+  }
+}

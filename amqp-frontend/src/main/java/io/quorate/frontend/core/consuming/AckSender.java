@@ -1,0 +1,204 @@
+package io.quorate.frontend.core.consuming;
+
+import io.quorate.frontend.core.connection.FrontendContext;
+import io.quorate.frontend.core.metrics.FrontendMetrics;
+import io.quorate.frontend.core.socket.EventQueue;
+import io.quorate.message.v1.Feedback;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.message.Completion;
+import io.quorate.raftqueue.api.message.Outcome;
+import io.quorate.raftqueue.api.stats.MessageCounts;
+import io.quorate.raftqueue.api.stats.MessageEvent;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the acks, rejects and requeues of a channel to the broker, in one batch per consumer and
+ * burst, and counts those in flight. Synchronous methods of the channel are answered when none is:
+ * then all earlier acks are replicated.
+ */
+public final class AckSender {
+
+  /** Notified on the connection's thread when the broker answered a batch. */
+  @FunctionalInterface
+  public interface Listener {
+
+    /**
+     * @param isKnown false if the broker closed before it answered
+     */
+    void onAckAnswered(boolean isKnown);
+  }
+
+  private static final Feedback UNSENT = Feedback.newBuilder().setIsUncounted(true).build();
+
+  private final Broker broker;
+  private final FrontendMetrics metrics;
+  private final AtomicBoolean isClosingAll;
+  private final EventQueue events;
+  private final Listener listener;
+  private final List<AckBatch> batches = new ArrayList<>();
+
+  /** Shards that may hold back acks of this channel, because nobody waited for them. */
+  private final Set<Integer> delayingShards = new HashSet<>();
+
+  private int inFlight;
+
+  /** Null before the first ack: a sender can be older than the login of its connection. */
+  private MessageCounts.@Nullable OfVhost counts;
+
+  public AckSender(FrontendContext context, EventQueue events, Listener listener) {
+    this.broker = context.broker();
+    this.metrics = context.metrics();
+    this.isClosingAll = context.isClosingAll();
+    this.events = events;
+    this.listener = listener;
+  }
+
+  /** Whether all acks and requeues so far are replicated. */
+  public boolean isDone() {
+    return inFlight == 0 && batches.isEmpty();
+  }
+
+  public void add(AckBatch.Kind kind, AckBatch batch, long position) {
+    add(kind, batch, position, null);
+  }
+
+  /**
+   * @param feedback of a reject or a requeue; null without any
+   */
+  public void add(AckBatch.Kind kind, AckBatch batch, long position, @Nullable Feedback feedback) {
+    if (batch.isEmpty()) {
+      batches.add(batch);
+    }
+    batch.add(kind, position, feedback);
+  }
+
+  /**
+   * Requeues a message that was never sent to the client, so it must not come closer to its
+   * delivery limit.
+   */
+  public void addUnsent(AckBatch batch, long position) {
+    add(AckBatch.Kind.REQUEUE, batch, position, UNSENT);
+  }
+
+  private void countAcks(QueueRef from, int count) {
+    if (counts == null) {
+      QueueDefinition queue = broker.catalog().queue(from.id());
+      if (queue == null) {
+        return; // the acks of a deleted queue have no effect
+      }
+      counts = broker.messageCounts().of(queue.vhost());
+    }
+    counts.add(MessageEvent.ACK, count);
+  }
+
+  /**
+   * Sends what was gathered.
+   *
+   * @param isAwaited whether the client waits for the answer of a later method
+   */
+  public void flush(boolean isAwaited) {
+    if (isAwaited && !delayingShards.isEmpty()) {
+      delayingShards.forEach(broker::hurryAcks);
+      delayingShards.clear();
+    }
+    if (batches.isEmpty()) {
+      return;
+    }
+    for (AckBatch batch : batches) {
+      long[] acked = batch.take(AckBatch.Kind.ACK);
+      if (acked.length > 0) {
+        metrics.acked(acked.length);
+        countAcks(batch.queue(), acked.length);
+      }
+      if (batch.isOfStream()) {
+        releaseInStream(batch, acked, isAwaited);
+        continue;
+      }
+      if (acked.length > 0) {
+        inFlight++;
+        broker.ack(batch.queue(), batch.consumerId(), acked, isAwaited, new Answer());
+        if (!isAwaited) {
+          delayingShards.add(batch.queue().shard());
+        }
+      }
+      for (AckBatch.Returned some : batch.takeReturned()) {
+        send(batch, some);
+      }
+    }
+    batches.clear();
+  }
+
+  private void releaseInStream(AckBatch batch, long[] acked, boolean isAwaited) {
+    List<AckBatch.Returned> returned = batch.takeReturned();
+    NamedConsumer named = batch.named();
+    if (named == null) {
+      return;
+    }
+    boolean hasProgressed = acked.length > 0;
+    for (long offset : acked) {
+      named.release(AckBatch.Kind.ACK, offset);
+    }
+    for (AckBatch.Returned some : returned) {
+      hasProgressed |= some.kind() == AckBatch.Kind.REJECT;
+      for (long offset : some.positions()) {
+        named.release(some.kind(), offset);
+      }
+    }
+    if (hasProgressed) {
+      inFlight++;
+      named.store(isAwaited, new Answer());
+      if (!isAwaited) {
+        delayingShards.add(batch.queue().shard());
+      }
+    }
+  }
+
+  private void send(AckBatch batch, AckBatch.Returned some) {
+    long[] positions = some.positions();
+    Feedback feedback = some.feedback();
+    boolean isRejected = some.kind() == AckBatch.Kind.REJECT;
+    if (isRejected) {
+      metrics.acked(positions.length);
+    } else {
+      metrics.requeued(positions.length);
+      if (isClosingAll.get()) {
+        Feedback.Builder marked = feedback == null ? Feedback.newBuilder() : feedback.toBuilder();
+        feedback = marked.setIsByNode(true).build();
+      }
+    }
+    inFlight++;
+    if (feedback != null) {
+      broker.giveBack(
+          batch.queue(), batch.consumerId(), positions, isRejected, feedback, new Answer());
+    } else if (isRejected) {
+      broker.reject(batch.queue(), batch.consumerId(), positions, new Answer());
+    } else {
+      broker.requeue(batch.queue(), batch.consumerId(), positions, new Answer());
+    }
+  }
+
+  private final class Answer extends EventQueue.Event implements Completion {
+    private volatile Outcome outcome = Outcome.UNKNOWN;
+
+    @Override
+    public void done(Outcome result) {
+      outcome = result;
+      events.post(this);
+    }
+
+    @Override
+    protected void handle() {
+      if (--inFlight == 0) {
+        delayingShards.clear();
+      }
+      listener.onAckAnswered(outcome != Outcome.UNKNOWN);
+    }
+  }
+}

@@ -1,0 +1,458 @@
+package io.quorate.frontend.core.consuming;
+
+import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.frontend.core.Refusals;
+import io.quorate.frontend.core.connection.ClientEndpoint;
+import io.quorate.frontend.core.connection.ConsumerRoom;
+import io.quorate.frontend.core.connection.CostlyWork;
+import io.quorate.frontend.core.connection.FrontendContext;
+import io.quorate.frontend.core.metrics.DropReason;
+import io.quorate.frontend.core.metrics.MessageTracer;
+import io.quorate.frontend.core.socket.EventQueue;
+import io.quorate.frontend.core.socket.OutputMemory;
+import io.quorate.message.v1.Delivery;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.message.ConsumerHandle;
+import io.quorate.raftqueue.api.message.ConsumerOptions;
+import io.quorate.raftqueue.api.message.DeleteCondition;
+import io.quorate.raftqueue.api.message.GetResult;
+import io.quorate.raftqueue.api.message.MessageSize;
+import io.quorate.raftqueue.api.stats.MessageCounts;
+import io.quorate.raftqueue.api.stats.MessageEvent;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client's consumer of one queue, for every protocol: its handle at the broker, its credit, the
+ * transformation of its messages, and its end. The protocol decides how many messages its client
+ * has room for. For the connection's thread.
+ */
+public class Subscription {
+
+  /** No leader counts the unacknowledged records of a stream, as it does those of a queue. */
+  private static final int MAX_UNACKED_OF_STREAM = 65_535;
+
+  private final FrontendContext context;
+  private final EventQueue events;
+  private final OutputMemory memory;
+  private final @Nullable MessageTracer tracer;
+  private final Supplier<Runnable> reportStart;
+  private final QueueDefinition queue;
+  private final CreditWindow window;
+  private final MessageCounts.OfVhost counts;
+  private final QueueTransformation transformation;
+  private final CostlyWork work;
+  private final ConsumerRoom.Place place;
+
+  /** Deliveries that wait for their turn, and what must not overtake them. */
+  private final ArrayDeque<Runnable> backlog = new ArrayDeque<>(0);
+
+  private boolean hasSelector;
+  private @Nullable ConsumerHandle handle;
+  private @Nullable AckBatch acks;
+  private StreamOptions streamOptions = StreamOptions.DEFAULT;
+  private @Nullable Runnable reportEnd;
+  private boolean isAutoAck;
+  private boolean isQueueDeleted;
+  private boolean isEnded;
+  // of deliveries that have arrived and are not written yet
+  private long heldBytes;
+
+  /**
+   * @param queue one that the client may read
+   * @param channel its number, in a protocol that has channels
+   * @param asked the consumer as the client has asked for it
+   */
+  public Subscription(
+      ClientEndpoint.Protocol connection,
+      QueueDefinition queue,
+      int channel,
+      ClientConsumer asked) {
+    this.context = connection.context();
+    this.events = connection.events();
+    this.memory = connection.outputMemory();
+    this.reportStart = () -> connection.endpoint().reportConsumer(channel, asked);
+    this.tracer = context.monitoring().tracer();
+    this.queue = queue;
+    this.counts = context.broker().messageCounts().of(queue.vhost());
+    this.window = CreditWindow.of(context.settings());
+    this.transformation = new QueueTransformation(context, queue);
+    this.work = CostlyWork.of(connection, CostlyWork.Kind.DELIVERY);
+    this.place = context.consumerRoom().placeFor(asked.arguments());
+  }
+
+  /** Takes one message without a subscription. */
+  public static CompletableFuture<GetResult> getOne(
+      Broker broker, QueueDefinition from, boolean autoAck) {
+    if (broker.catalog().settings(from).singleActiveConsumer() && from.type().equals("quorum")) {
+      throw Refusals.refusal( // as in RabbitMQ
+          Reason.RESOURCE_LOCKED,
+          "cannot obtain access to locked queue '%s' in vhost '%s'. basic.get operations are not"
+              + " supported by quorum queues with single active consumer",
+          from.name(),
+          from.vhost());
+    }
+    MessageCounts.OfVhost counts = broker.messageCounts().of(from.vhost());
+    return broker
+        .get(from.ref(), autoAck)
+        .thenApply(
+            result -> {
+              Delivery got = result.delivery();
+              if (got == null) {
+                counts.add(MessageEvent.GET_EMPTY, 1);
+              } else {
+                counts.onDelivered(true, autoAck, got.getRedelivered());
+              }
+              return result;
+            });
+  }
+
+  public final QueueDefinition queue() {
+    return queue;
+  }
+
+  public final CreditWindow window() {
+    return window;
+  }
+
+  /**
+   * How many unacknowledged messages the consumer may have. The leader of a queue bounds those of
+   * all its consumers together, and says when it stops one.
+   *
+   * @param prefetch 0 if the client sets no limit
+   */
+  public final int maxUnacked(int prefetch) {
+    int limit = prefetch > 0 ? prefetch : context.settings().get(AmqpSettings.UNLIMITED_PREFETCH);
+    if (limit > 0) {
+      return limit;
+    }
+    return queue.isStream() ? MAX_UNACKED_OF_STREAM : Integer.MAX_VALUE;
+  }
+
+  public final boolean isQueueDeleted() {
+    return isQueueDeleted;
+  }
+
+  // ---- the start
+
+  /** Before {@link #start}, if the queue is a stream. */
+  public final void readStream(StreamOptions options) {
+    streamOptions = options;
+    place.add(options.filter().hashes());
+  }
+
+  /** Before {@link #start}, in a protocol whose filters are not among the arguments. */
+  public final void countFilters(Map<?, ? extends @Nullable Object> filters) {
+    place.add(filters);
+  }
+
+  /** Before {@link #start}, if a selector or a filter looks at each message. */
+  public final void expectSelector() {
+    hasSelector = true;
+  }
+
+  /** Asks the queue. The caller passes the answer to {@link #onAccepted}, even if it is late. */
+  public final CompletableFuture<ConsumerHandle> start(
+      ConsumerOptions options, Consumer<List<Delivery>> onDeliveries, Runnable onQueueDeleted) {
+    isAutoAck = options.autoAck();
+    Consumer<List<Delivery>> pass =
+        deliveries -> {
+          window.delivered(deliveries.size());
+          onDeliveries.accept(deliveries);
+        };
+    Consumer<List<Delivery>> counted = deliveries -> onArrived(deliveries, pass);
+    Runnable onDeleted =
+        () ->
+            afterBacklog(
+                () -> {
+                  isQueueDeleted = true;
+                  onQueueDeleted.run();
+                });
+    Broker broker = context.broker();
+    return place.start(
+        () ->
+            queue.isStream()
+                ? new StreamConsumer(
+                        broker, events, queue, options, streamOptions, counted, onDeleted)
+                    .within(memory)
+                    .inTurns(work, this::isCostly)
+                    .start()
+                : broker
+                    .consume(queue.ref(), options, memory.listener(counted, onDeleted))
+                    .<ConsumerHandle>thenApply(QueueHandle::new));
+  }
+
+  private boolean isCostly() {
+    return hasSelector || transformation.isActive();
+  }
+
+  /** A consumer of a stream has waited for its turn before it took the records. */
+  private void onArrived(List<Delivery> deliveries, Consumer<List<Delivery>> pass) {
+    hold(MessageSize.payload(deliveries));
+    if (isAutoAck) {
+      memory.onAutoAcked();
+    }
+    if (backlog.isEmpty() && (!isCostly() || queue.isStream())) {
+      pass.accept(deliveries);
+    } else {
+      deliveries.forEach(one -> backlog.add(() -> pass.accept(List.of(one))));
+      passBacklog();
+    }
+  }
+
+  private void passBacklog() {
+    try {
+      while (!backlog.isEmpty() && work.admits(this::passBacklog)) {
+        work.run(backlog.remove());
+      }
+    } catch (RuntimeException e) {
+      events.post(this::passBacklog); // the rest has to be requeued
+      throw e;
+    }
+  }
+
+  private void afterBacklog(Runnable task) {
+    if (backlog.isEmpty()) {
+      task.run();
+    } else {
+      backlog.add(task);
+    }
+  }
+
+  private void hold(long bytes) {
+    if (!isEnded) {
+      heldBytes += bytes;
+      memory.hold(bytes);
+    }
+  }
+
+  private void onPassed(Delivery delivery) {
+    long bytes = MessageSize.payload(delivery.getMessage());
+    window.written(bytes);
+    hold(-bytes);
+  }
+
+  /** Why the queue has not accepted the consumer. */
+  public final RefusedException refusal(@Nullable Throwable error) {
+    return RefusedException.is(error, Reason.ACCESS_REFUSED)
+        ? Refusals.refusal(
+            Reason.ACCESS_REFUSED,
+            "queue '%s' in vhost '%s' in exclusive use",
+            queue.name(),
+            queue.vhost())
+        : Refusals.of(error);
+  }
+
+  /** {@link #cancel} or {@link #onEnded} follows. */
+  public final void onAccepted(ConsumerHandle accepted) {
+    handle = accepted;
+    acks = new AckBatch(accepted.queue(), accepted.id(), this);
+    context.metrics().consumerStarted();
+    reportEnd = reportStart.get();
+  }
+
+  public final boolean isAccepted() {
+    return handle != null;
+  }
+
+  public final ConsumerHandle handle() {
+    return Objects.requireNonNull(handle, "not accepted yet");
+  }
+
+  /** Whether it is accepted by a stream: the position of a delivery is its offset there. */
+  public final boolean isOfStream() {
+    return handle instanceof StreamConsumer;
+  }
+
+  /** Null unless it reads a stream. */
+  public final @Nullable StreamConsumer stream() {
+    return handle instanceof StreamConsumer stream ? stream : null;
+  }
+
+  /** For administration: the arguments of the client, and where it is in its stream. */
+  public final Map<String, @Nullable Object> describe(Map<String, @Nullable Object> arguments) {
+    StreamConsumer stream = stream();
+    if (stream == null) {
+      return arguments;
+    }
+    Map<String, @Nullable Object> described = new LinkedHashMap<>(arguments);
+    described.put("x-stream-offset-now", stream.position());
+    if (streamOptions.name() != null) {
+      described.put(StreamOptions.CONSUMER, streamOptions.name());
+    }
+    return described;
+  }
+
+  /** Takes the acks of its deliveries. */
+  public final AckBatch acks() {
+    return Objects.requireNonNull(acks, "not accepted yet");
+  }
+
+  // ---- deliveries
+
+  /**
+   * Grants the queue credit if enough of it is used, and reports written bytes.
+   *
+   * @param room messages that the client can take, those in flight included
+   */
+  public final void grant(long room) {
+    if (memory.isBehind()) {
+      return; // each protocol grants again when its socket is writable
+    }
+    if (handle instanceof StreamConsumer reader) {
+      reader.onClientRoom(room);
+    }
+    int credit = window.grant(room);
+    if (credit > 0 || window.shouldReportWritten()) {
+      handle().grant(credit, window.takeWritten());
+    }
+  }
+
+  /** As {@link #grant}, but also for less than half a window. */
+  public final void grantAll(long room) {
+    int credit = window.grantAll(room);
+    long written = window.takeWritten();
+    if (credit > 0 || written > 0) {
+      handle().grant(credit, written);
+    }
+  }
+
+  /** See {@link QueueTransformation#apply}. */
+  public final Message transform(Delivery delivery) {
+    return transformation.apply(delivery.getMessage());
+  }
+
+  /**
+   * @param isSettled whether the client does not ack it
+   */
+  public final void onSent(Delivery delivery, boolean isSettled) {
+    onPassed(delivery);
+    if (isSettled) {
+      memory.onAutoAcked();
+    }
+    context.metrics().delivered(isSettled, delivery.getRedelivered());
+    counts.onDelivered(false, isSettled, delivery.getRedelivered());
+    if (tracer != null) {
+      tracer.onDelivered(queue, delivery);
+    }
+  }
+
+  /**
+   * Removes a message that the client does not get. A message that the client wants but cannot
+   * receive is rejected, so that a dead-letter exchange of its queue can keep it.
+   */
+  public final void drop(Delivery delivery, DropReason reason, AckSender sender) {
+    onPassed(delivery);
+    context.metrics().dropped(reason);
+    if (!isAutoAck) {
+      boolean isWanted = reason == DropReason.TOO_LARGE || reason == DropReason.INVALID_TOPIC;
+      sender.add(
+          isWanted ? AckBatch.Kind.REJECT : AckBatch.Kind.ACK, acks(), delivery.getPosition());
+    }
+  }
+
+  /**
+   * Requeues messages that were not sent, and clears the collection. With auto-ack they are lost.
+   */
+  public final void giveBack(Collection<Delivery> unsent, AckSender sender) {
+    if (isAutoAck) {
+      context.metrics().dropped(DropReason.CONSUMER_GONE, unsent.size());
+    } else {
+      unsent.forEach(one -> sender.addUnsent(acks(), one.getPosition()));
+    }
+    unsent.forEach(this::onPassed);
+    unsent.clear();
+  }
+
+  // ---- the end
+
+  /**
+   * Ends the consumer. An auto-delete queue is deleted with its last consumer.
+   *
+   * @param requeue runs when no delivery comes any more
+   * @param then runs at the very end
+   */
+  public final void cancel(Runnable requeue, Runnable then) {
+    reportEnd(); // before the end of its channel, which does not wait for the queue
+    events.post(handle().cancel(), (done, error) -> afterBacklog(() -> onCancelled(requeue, then)));
+  }
+
+  private void onCancelled(Runnable requeue, Runnable then) {
+    onEnded();
+    requeue.run();
+    if (!queue.autoDelete() || isQueueDeleted) {
+      then.run();
+    } else { // refused while the queue has another consumer, on any node
+      events.post(
+          context.broker().delete(queue.ref(), DeleteCondition.LAST_CONSUMER_GONE),
+          (deleted, refused) -> then.run());
+    }
+  }
+
+  /** Instead of {@link #cancel}, for a consumer that has ended with its queue. */
+  public final void onEnded() {
+    hold(-heldBytes);
+    isEnded = true;
+    place.leave();
+    context.metrics().consumerEnded();
+    reportEnd();
+  }
+
+  private void reportEnd() {
+    if (reportEnd != null) {
+      reportEnd.run();
+      reportEnd = null;
+    }
+  }
+
+  /** The handle at a queue, whose drain ends only when the backlog has passed. */
+  private final class QueueHandle implements ConsumerHandle {
+    private final ConsumerHandle atQueue;
+
+    QueueHandle(ConsumerHandle atQueue) {
+      this.atQueue = atQueue;
+    }
+
+    @Override
+    public long id() {
+      return atQueue.id();
+    }
+
+    @Override
+    public QueueRef queue() {
+      return atQueue.queue();
+    }
+
+    @Override
+    public void grant(int credits, long bytes) {
+      atQueue.grant(credits, bytes);
+    }
+
+    @Override
+    public CompletableFuture<Void> drain() {
+      CompletableFuture<Void> drained = atQueue.drain();
+      CompletableFuture<Void> passed = new CompletableFuture<>();
+      events.post(drained, (done, error) -> afterBacklog(() -> passed.complete(null)));
+      return passed.thenCompose(done -> drained);
+    }
+
+    @Override
+    public CompletableFuture<Void> cancel() {
+      return atQueue.cancel();
+    }
+  }
+}

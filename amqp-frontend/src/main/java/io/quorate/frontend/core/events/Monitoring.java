@@ -1,0 +1,12 @@
+package io.quorate.frontend.core.events;
+
+import io.quorate.frontend.core.metrics.MessageTracer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What watches the clients of a node and their messages. A part that is off is null, so it costs a
+ * message one read of a field.
+ */
+public record Monitoring(@Nullable EventExchange events, @Nullable MessageTracer tracer) {
+  public static final Monitoring NONE = new Monitoring(null, null);
+}

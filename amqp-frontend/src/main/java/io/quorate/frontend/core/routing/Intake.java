@@ -1,0 +1,362 @@
+package io.quorate.frontend.core.routing;
+
+import io.quorate.amqp.protocol.BasicProperties;
+import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.frontend.core.MonitoringSettings;
+import io.quorate.frontend.core.Refusals;
+import io.quorate.frontend.core.routing.Purpose.Rule;
+import io.quorate.frontend.message.AddedAnnotations;
+import io.quorate.frontend.message.ArrivalTimes;
+import io.quorate.frontend.message.BasicFormat;
+import io.quorate.frontend.message.DeathOrigin;
+import io.quorate.frontend.message.PublishHeaders;
+import io.quorate.frontend.message.PublishedMessage;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.CurrentCatalog;
+import io.quorate.raftqueue.api.access.Access;
+import io.quorate.raftqueue.api.access.ExclusiveAccess;
+import io.quorate.raftqueue.api.catalog.KeyHeaders;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.message.Commit;
+import io.quorate.raftqueue.api.message.Completion;
+import io.quorate.raftqueue.api.message.MessageSize;
+import io.quorate.raftqueue.api.message.Outcome;
+import io.quorate.raftqueue.api.message.PublishOptions;
+import io.quorate.raftqueue.api.stats.QueueDetails;
+import io.quorate.raftqueue.settings.SettingValues;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The one way into the queues of a virtual host for messages that come without a connection. It
+ * decides rights, room, quota, deduplication and counts by the {@link Purpose}.
+ *
+ * <p>A message is first admitted, by {@link #route}, {@link #toQueue} or {@link #asStored}. Then
+ * {@link #send} or {@link #commit} stores it. It keeps the format of its protocol. Refusals are
+ * thrown; those for the message itself have the reason PRECONDITION_FAILED. Not thread-safe.
+ */
+public final class Intake {
+
+  /** A message that has passed the checks. Nothing else can be sent or committed. */
+  public static final class Admitted {
+    private final Commit.Publish publish;
+
+    private Admitted(Commit.Publish publish) {
+      this.publish = publish;
+    }
+
+    public Message message() {
+      return publish.message();
+    }
+
+    public List<QueueRef> queues() {
+      return publish.queues();
+    }
+
+    /** Its sender has named the queue, so a commit must fail if that is deleted. */
+    private Admitted needingQueues() {
+      return new Admitted(
+          new Commit.Publish(
+              message(),
+              publish.options(),
+              queues(),
+              publish.needsRoom(),
+              publish.isMoved(),
+              true));
+    }
+  }
+
+  /**
+   * The queue of this cluster that a message leaves in the commit that stores it.
+   *
+   * @param bytes of its body and properties there
+   */
+  public record Source(QueueDefinition queue, long bytes) {}
+
+  /**
+   * The user on whose behalf a message enters a queue.
+   *
+   * @param catalog a proof from after the arrival of the message, or of the command
+   * @param access the rights as they were read after that proof
+   */
+  public record Sender(CurrentCatalog catalog, Access access, String user) {}
+
+  private final Broker broker;
+  private final String vhost;
+  private final Purpose purpose;
+  private final Router router;
+  private final ArrivalTimes arrivals;
+  private final int maxBodyBytes;
+
+  public Intake(Broker broker, SettingValues settings, String vhost, Purpose purpose) {
+    this.broker = broker;
+    this.vhost = vhost;
+    this.purpose = purpose;
+    this.router =
+        new Router(broker, settings, vhost, System::nanoTime, purpose.has(Rule.MAY_CANCEL));
+    this.arrivals = MonitoringSettings.arrivalTimes(settings);
+    this.maxBodyBytes = settings.size(AmqpSettings.MAX_MESSAGE);
+  }
+
+  // ---- through an exchange
+
+  /**
+   * Admits a message as a client's. Null and {@code isRefreshed} are as in {@link Router#route}.
+   */
+  public @Nullable Admitted route(
+      Sender sender, Message message, @Nullable Source source, boolean isRefreshed) {
+    PublishedMessage published = published(message);
+    List<QueueRef> queues =
+        router.route(sender.catalog(), sender.access(), sender.user(), published, isRefreshed);
+    return queues == null ? null : asPublished(message, published, source, queues);
+  }
+
+  /** Admits the broker's own message for an internal exchange. */
+  public Admitted routeEvent(CurrentCatalog current, Message event) {
+    List<QueueRef> bound =
+        current.route(vhost, event.getExchange(), List.of(event.getRoutingKey()), published(event));
+    return admit(event, PublishOptions.NONE, bound == null ? List.of() : bound, false);
+  }
+
+  // ---- to one queue
+
+  /** Throws unless the user may put messages into a queue of this name. */
+  public void requireRight(Access access, String queue) {
+    if (purpose.has(Rule.FILLS_QUEUE)) {
+      access.fillQueue(queue);
+    } else {
+      access.publish("");
+    }
+  }
+
+  /** A queue that the user may put messages into. */
+  public QueueDefinition target(Access access, String name) {
+    requireRight(access, name);
+    QueueDefinition queue = broker.catalog().queue(vhost, name);
+    if (queue == null || queue.role() == QueueRole.REMNANT) {
+      throw RefusedException.noQueue(name, vhost);
+    } else if (purpose.has(Rule.SPARES_MQTT) && !queue.has(QueueRole.Rule.IS_OPEN_BY_NAME)) {
+      throw new RefusedException(
+          Reason.ACCESS_REFUSED, "only the broker fills queue '%s'".formatted(name));
+    } else if (!purpose.has(Rule.FILLS_QUEUE)) {
+      return queue;
+    } else if (!queue.has(QueueRole.Rule.IS_FILLED)) {
+      throw new RefusedException(
+          Reason.PRECONDITION_FAILED, "only the broker fills queue '%s'".formatted(name));
+    }
+    return ExclusiveAccess.require(queue, null);
+  }
+
+  /** Admits a message as a client's, for one queue, whatever routing keys it has. */
+  public Admitted toQueue(Sender sender, Message message, @Nullable Source source, String queue) {
+    QueueRef target = target(sender.access(), queue).ref();
+    PublishedMessage published = published(message);
+    published.validate();
+    Router.requireSender(sender.access(), sender.user(), published);
+    return asPublished(message, published, source, List.of(target)).needingQueues();
+  }
+
+  /**
+   * Admits a stored message. As for a dead letter, its priority and its group count again, its
+   * times and its number do not.
+   */
+  public Admitted asStored(Sender sender, Message stored, String queue) {
+    QueueRef target = target(sender.access(), queue).ref();
+    BasicProperties properties = BasicFormat.properties(BasicFormat.convert(stored));
+    Map<String, @Nullable Object> headers =
+        Objects.requireNonNullElse(properties.headers(), Map.of());
+    // Its earlier deaths must not count as a cycle.
+    boolean hasDeaths = headers.containsKey(PublishHeaders.DEATHS);
+    Message copy =
+        AddedAnnotations.merge(stored).toBuilder()
+            .clearFailures()
+            .setHasPublishedDeaths(hasDeaths)
+            .setIsMovedLetter(
+                hasDeaths && purpose.has(Rule.IS_MOVED) && DeathOrigin.isTrusted(stored))
+            .build();
+    PublishOptions options =
+        new PublishOptions(
+            QueueSettings.UNLIMITED,
+            0,
+            Objects.requireNonNullElse(properties.priority(), -1),
+            null,
+            PublishOptions.group(headers.get(PublishOptions.GROUP)));
+    return admit(copy, options, List.of(target), false).needingQueues();
+  }
+
+  /** Throws unless the user may publish a message with the {@code user-id} of this one. */
+  public static void requireUserId(Sender sender, Message message) {
+    Router.requireSender(
+        sender.access(), sender.user(), PublishedMessage.of(BasicFormat.convert(message)));
+  }
+
+  /** Admits a numbered message to a transit queue, which has no rules for it. */
+  public Admitted toTransit(Message numbered, QueueRef transit) {
+    return admit(numbered, PublishOptions.NONE, List.of(transit), false).needingQueues();
+  }
+
+  /** Cancels the delayed messages with a key, in a queue that the user may read. */
+  public void cancel(Access access, QueueRef queue, String key, Completion completion) {
+    router.requireRightToCancel(access, List.of(queue));
+    PublishOptions options = PublishOptions.NONE.withKeys(KeyHeaders.cancellation(key));
+    broker.publish(Message.getDefaultInstance(), options, List.of(queue), completion);
+  }
+
+  private PublishedMessage published(Message message) {
+    Message basic = BasicFormat.convert(message);
+    if (basic.getBody().size() > maxBodyBytes) {
+      throw Refusals.messageTooLarge(basic.getBody().size(), maxBodyBytes);
+    }
+    return PublishedMessage.of(basic);
+  }
+
+  private Admitted asPublished(
+      Message message, PublishedMessage published, @Nullable Source source, List<QueueRef> queues) {
+    PublishOptions options = router.options(published);
+    Message stored = published.toStored(options);
+    if (message.getFormat() != Message.Format.AMQP_0_9_1) {
+      Message own = AddedAnnotations.merge(message);
+      stored =
+          stored.toBuilder()
+              .setFormat(own.getFormat())
+              .setProperties(own.getProperties())
+              .setBody(own.getBody())
+              .build();
+    }
+    boolean isMoved = false;
+    if (source != null && source.queue().vhost().equals(vhost)) {
+      if (stored.getHasPublishedDeaths() && DeathOrigin.isTrusted(message)) {
+        stored = stored.toBuilder().setIsMovedLetter(true).build();
+      }
+      // A bridge that stores more than its ack frees needs quota, or a ring of them would have no
+      // bound.
+      isMoved =
+          queues.size() == 1
+              && MessageSize.payload(stored) <= source.bytes()
+              && !broker.vhostBytes().quotas().isEmpty()
+              && broker.catalog().settings(source.queue()).historyStream() == null;
+    }
+    return admit(
+        arrivals.stamp(stored),
+        purpose.has(Rule.GOES_AHEAD) ? options.ahead() : options,
+        queues,
+        isMoved);
+  }
+
+  private Admitted admit(
+      Message message, PublishOptions options, List<QueueRef> queues, boolean isMoved) {
+    return new Admitted(
+        new Commit.Publish(
+            message,
+            againstDuplicates(options),
+            queues,
+            purpose.has(Rule.FILLS_QUEUE),
+            isMoved || purpose.has(Rule.IS_MOVED)));
+  }
+
+  private PublishOptions againstDuplicates(PublishOptions options) {
+    if (!purpose.has(Rule.MAY_BE_DUPLICATE)) {
+      return options.asNoDuplicate().withoutNumber();
+    }
+    return purpose.has(Rule.IS_FROM_PRODUCER) || PublishHeaders.isOfTransit(options)
+        ? options
+        : options.withoutNumber();
+  }
+
+  // ---- storing
+
+  /** Whether an alarm holds back the messages for these queues. */
+  public boolean isBlocked(List<QueueRef> queues) {
+    return !purpose.has(Rule.IGNORES_ALARMS) && !broker.isWritable(queues);
+  }
+
+  public void requireUnblocked(List<QueueRef> queues) {
+    if (isBlocked(queues)) {
+      throw new RefusedException(
+          Reason.UNAVAILABLE, "publishers are blocked: " + broker.blockedReason());
+    }
+  }
+
+  /** As {@link Broker#publish}. The outcome of a message without a queue is UNROUTED. */
+  public void send(Admitted admitted, Completion completion) {
+    count(admitted);
+    if (admitted.queues().isEmpty()) {
+      completion.done(Outcome.UNROUTED);
+    } else {
+      broker.publish(admitted.message(), admitted.publish.options(), admitted.queues(), completion);
+    }
+  }
+
+  /** As {@link Broker#commit}. Messages that need room must be for queues of one shard. */
+  public CompletableFuture<Void> commit(
+      List<Admitted> messages, List<Commit.Release> releases, List<Commit.Withdrawal> withdrawals) {
+    List<Admitted> all = List.copyOf(messages);
+    Commit commit =
+        new Commit(all.stream().map(one -> one.publish).toList(), releases, List.of(), withdrawals);
+    CompletableFuture<?>[] checks =
+        commit.messages().stream()
+            .filter(Commit.Publish::needsRoom)
+            .collect(
+                Collectors.groupingBy(
+                    one -> one.queues().get(0),
+                    Collectors.summarizingLong(one -> MessageSize.payload(one.message()))))
+            .entrySet()
+            .stream()
+            .map(added -> askForRoom(added.getKey(), added.getValue()))
+            .toArray(CompletableFuture<?>[]::new);
+    return CompletableFuture.allOf(checks)
+        .thenCompose(room -> broker.commit(commit))
+        .thenRun(() -> all.forEach(this::count));
+  }
+
+  /**
+   * The queue's leader has the last word, in the commit. Asking first spares the source a hold, and
+   * finds a queue that is closed or lost with its node. It is the only check of room for a
+   * transient queue that gets messages from another shard.
+   */
+  private CompletableFuture<?> askForRoom(QueueRef queue, LongSummaryStatistics added) {
+    return broker
+        .stats(queue)
+        .thenAccept(
+            stats -> {
+              QueueDefinition target = broker.catalog().queue(queue.id());
+              if (target == null) {
+                throw new RefusedException(Reason.NOT_FOUND, "the target queue is deleted");
+              }
+              QueueSettings limits = broker.catalog().settings(target);
+              QueueDetails details = stats.details();
+              long bytes =
+                  details == null
+                      ? stats.bytes()
+                      : stats.delayed() == 0
+                          ? details.readyBytes()
+                          : details.bytes() - details.unackedBytes();
+              if (!target.isStream()
+                  && limits.dropsAt(
+                      stats.ready() + stats.delayed() + added.getCount(), bytes + added.getSum())) {
+                throw new RefusedException(
+                    Reason.PRECONDITION_FAILED, "queue '%s' is full".formatted(target.name()));
+              }
+            });
+  }
+
+  private void count(Admitted sent) {
+    if (purpose.has(Rule.IS_COUNTED)) {
+      broker
+          .messageCounts()
+          .of(vhost)
+          .onPublished(sent.message().getExchange(), sent.queues().size());
+    }
+  }
+}

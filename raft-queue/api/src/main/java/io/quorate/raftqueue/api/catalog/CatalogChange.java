@@ -1,0 +1,209 @@
+package io.quorate.raftqueue.api.catalog;
+
+import io.quorate.raftqueue.api.cluster.Membership;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A change of the catalog. All changes are idempotent. Argument tables hold {@code Boolean, Byte,
+ * Short, Integer, Long, Float, Double, java.math.BigDecimal, String, byte[], java.util.Date
+ * (seconds), List, Map} and null, nested up to 16 deep.
+ */
+public sealed interface CatalogChange {
+
+  /** Declares an exchange; refused with PRECONDITION_FAILED if it exists with other properties. */
+  record DeclareExchange(ExchangeDefinition exchange) implements CatalogChange {}
+
+  /** Deletes an exchange with its bindings; one that does not exist is no error. */
+  record DeleteExchange(String vhost, String name, boolean ifUnused) implements CatalogChange {}
+
+  /**
+   * Declares a queue. Answered with {@link CatalogResult.Queue}; refused with PRECONDITION_FAILED
+   * if it exists with other properties, RESOURCE_LOCKED if another connection owns it.
+   *
+   * @param shard where to put it if it is new
+   */
+  record DeclareQueue(
+      String vhost,
+      String name,
+      boolean durable,
+      boolean exclusive,
+      boolean autoDelete,
+      @Nullable String owner,
+      int shard,
+      Map<String, Object> arguments)
+      implements CatalogChange {}
+
+  /**
+   * Replaces the arguments of the queue with this id; one that does not exist is no error. Its
+   * leader follows them when the queue is declared again ({@code Broker.redeclare}).
+   */
+  record PutQueueArguments(long id, Map<String, Object> arguments) implements CatalogChange {}
+
+  /** Deletes the queue with this id, with its bindings; one that does not exist is no error. */
+  record DeleteQueue(long id) implements CatalogChange {}
+
+  /**
+   * As {@link DeleteQueue}, for a queue that makes way for one of the same name that a client is
+   * about to declare, since it was lost with its node or is closed: auto-delete exchanges that lose
+   * their last binding stay. That client has declared them again before, and is going to bind to
+   * them.
+   */
+  record DeleteReplacedQueue(long id) implements CatalogChange {}
+
+  /** As {@link DeleteQueue}, but a {@link Remnant} stays. */
+  record LeaveRemnant(long id) implements CatalogChange {}
+
+  /**
+   * Deletes a {@link Remnant}. Other deletions spare it: they were meant for the queue that it was.
+   */
+  record DeleteRemnant(long id) implements CatalogChange {}
+
+  /** Adds a binding. */
+  sealed interface Bind extends CatalogChange {
+    BindingDefinition binding();
+  }
+
+  /** Removes a binding. */
+  sealed interface Unbind extends CatalogChange {
+    BindingDefinition binding();
+  }
+
+  /** Binds a queue to an exchange. */
+  record BindQueue(
+      String vhost, String exchange, String queue, String routingKey, Map<String, Object> arguments)
+      implements Bind {
+    @Override
+    public BindingDefinition binding() {
+      return new BindingDefinition(vhost, exchange, true, queue, routingKey, arguments);
+    }
+  }
+
+  /**
+   * Removes a binding; one that does not exist is no error. An auto-delete exchange goes with its
+   * last binding.
+   */
+  record UnbindQueue(
+      String vhost, String exchange, String queue, String routingKey, Map<String, Object> arguments)
+      implements Unbind {
+    @Override
+    public BindingDefinition binding() {
+      return new BindingDefinition(vhost, exchange, true, queue, routingKey, arguments);
+    }
+  }
+
+  /** Binds exchange {@code destination} to exchange {@code source}. */
+  record BindExchange(
+      String vhost,
+      String source,
+      String destination,
+      String routingKey,
+      Map<String, Object> arguments)
+      implements Bind {
+    @Override
+    public BindingDefinition binding() {
+      return new BindingDefinition(vhost, source, false, destination, routingKey, arguments);
+    }
+  }
+
+  record UnbindExchange(
+      String vhost,
+      String source,
+      String destination,
+      String routingKey,
+      Map<String, Object> arguments)
+      implements Unbind {
+    @Override
+    public BindingDefinition binding() {
+      return new BindingDefinition(vhost, source, false, destination, routingKey, arguments);
+    }
+  }
+
+  /**
+   * Creates a virtual host with its predeclared exchanges, or replaces its properties. Refused with
+   * PRECONDITION_FAILED if it has another {@link VhostDefinition#revision}: it was changed
+   * meanwhile.
+   */
+  record PutVhost(VhostDefinition vhost) implements CatalogChange {}
+
+  /**
+   * Deletes a virtual host with all that is in it, and the permissions of users for it; one that
+   * does not exist is no error.
+   */
+  record DeleteVhost(String vhost) implements CatalogChange {}
+
+  /**
+   * Creates or replaces a user. Refused with PRECONDITION_FAILED if the user has another {@link
+   * UserDefinition#revision}: it was changed meanwhile.
+   */
+  record PutUser(UserDefinition user) implements CatalogChange {}
+
+  /** Deletes a user; one that does not exist is no error. */
+  record DeleteUser(String user) implements CatalogChange {}
+
+  /**
+   * A node has started: the queues that lived in the memory of its earlier run (exclusive and
+   * transient ones) are deleted.
+   *
+   * @param incarnation rises with every start of the node
+   */
+  record NodeStarted(int node, long incarnation) implements CatalogChange {}
+
+  /** Creates or replaces a policy; refused with PRECONDITION_FAILED if it is invalid. */
+  record PutPolicy(PolicyDefinition policy) implements CatalogChange {}
+
+  /** Deletes a policy; one that does not exist is no error. */
+  record DeletePolicy(String vhost, String name, boolean operator) implements CatalogChange {}
+
+  /**
+   * Creates or replaces a parameter. Refused with PRECONDITION_FAILED if it has another {@link
+   * ParameterDefinition#revision}: it was changed meanwhile.
+   */
+  record PutParameter(ParameterDefinition parameter) implements CatalogChange {}
+
+  /** Deletes a parameter if it has this revision; one that does not exist is no error. */
+  record DeleteParameter(String vhost, String component, String name, long revision)
+      implements CatalogChange {}
+
+  /**
+   * Replaces the {@link Membership}. Refused with PRECONDITION_FAILED unless its version follows
+   * that of the catalog: it was changed meanwhile.
+   */
+  record PutMembership(Membership membership) implements CatalogChange {}
+
+  /** A step of the move of a queue to another shard: see {@link QueueMove}. */
+  sealed interface Move extends CatalogChange {
+    /** Of the queue. */
+    long id();
+  }
+
+  /**
+   * Starts to move a queue. Refused with PRECONDITION_FAILED if it cannot move, is in that shard,
+   * or is moving to another.
+   */
+  record MoveQueue(long id, int shard, String reason, boolean isByOperator) implements Move {
+
+    /** A move that the broker has chosen. */
+    public MoveQueue(long id, int shard, String reason) {
+      this(id, shard, reason, false);
+    }
+  }
+
+  /** Refused with PRECONDITION_FAILED if the move is committed; without a move it is no error. */
+  record CancelMove(long id) implements Move {}
+
+  /** Of the source's leader, before it seals the queue. Without effect if the move has ended. */
+  record CommitMove(long id, long number) implements Move {}
+
+  /** Of a source that will never seal for this move: it copies again, under another number. */
+  record RestartMove(long id, long number) implements Move {}
+
+  /** Of a source that has sealed the queue, for a catalog that has lost the end of its log. */
+  record ResumeMove(long id, long number, int shard) implements Move {}
+
+  /** Of the source's leader, after the target has opened the queue. */
+  record FinishMove(long id, long number, int shard) implements Move {}
+
+  /** A connection has ended: its exclusive queues are deleted. */
+  record ConnectionClosed(String owner) implements CatalogChange {}
+}

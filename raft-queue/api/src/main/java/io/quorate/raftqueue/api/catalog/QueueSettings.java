@@ -1,0 +1,185 @@
+package io.quorate.raftqueue.api.catalog;
+
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of a queue that are in force: its arguments, merged with its policies. Times are in
+ * milliseconds; {@link #UNLIMITED} stands for no limit.
+ *
+ * @param messageTtl how long a message may stay in the queue
+ * @param expires how long the queue may be unused
+ * @param maxLength maximum ready messages
+ * @param maxBytes maximum bytes of ready messages, bodies and properties; of a stream, its segments
+ * @param deadLetterExchange where messages go that the queue drops; null: nowhere
+ * @param deadLetterRoutingKey null: the message's own keys
+ * @param keepsDeadLetters whether a dead letter stays until a queue has taken it ({@code
+ *     at-least-once}); otherwise one without a queue is dropped
+ * @param deliveryLimit how often a message may be requeued
+ * @param retryDelay how long a requeued message waits, times its requeues; 0: not at all
+ * @param maxRetryDelay how long it waits at most
+ * @param singleActiveConsumer whether only one consumer at a time receives messages
+ * @param consumerTimeout how long a consumer may keep a message
+ * @param maxConsumerTimeout what the policies allow a consumer that has a timeout of its own
+ * @param maxPriority higher priorities count as this one; 0 if the queue has none
+ * @param defaultPriority of messages without a priority
+ * @param messageGroups whether one consumer at a time receives the messages of a group
+ * @param transformation the steps that change messages for their consumers; null without any
+ * @param lastValue whether a message replaces the one before it with the same routing key
+ * @param maxAgeMs how long a stream keeps a record
+ * @param historyStream the stream that gets the acked messages of a queue; null: none
+ * @param deliveryIntervalNanos the time between two deliveries; 0 without a limit of their rate
+ * @param deduplicationHeader the header by which the queue knows duplicates; null: it does not
+ * @param cacheSize keys in the window of deduplication; 0 if it is not set, as {@code cacheTtl}
+ */
+public record QueueSettings(
+    long messageTtl,
+    long expires,
+    long maxLength,
+    long maxBytes,
+    Overflow overflow,
+    @Nullable String deadLetterExchange,
+    @Nullable String deadLetterRoutingKey,
+    boolean keepsDeadLetters,
+    long deliveryLimit,
+    long retryDelay,
+    long maxRetryDelay,
+    boolean singleActiveConsumer,
+    long consumerTimeout,
+    long maxConsumerTimeout,
+    int maxPriority,
+    int defaultPriority,
+    boolean messageGroups,
+    @Nullable String transformation,
+    boolean lastValue,
+    long maxAgeMs,
+    @Nullable String historyStream,
+    long deliveryIntervalNanos,
+    @Nullable String deduplicationHeader,
+    long cacheSize,
+    long cacheTtl) {
+
+  public static final long UNLIMITED = Long.MAX_VALUE;
+
+  /** As the timeout of a consumer: none, whatever its queue has. */
+  public static final long NO_CONSUMER_TIMEOUT = Long.MAX_VALUE;
+
+  private static final long MILLION_SECONDS_NANOS = 1_000_000_000_000_000L;
+
+  /** Without any limit. */
+  public static final QueueSettings NONE = of(Map.of(), Map.of(), Map.of());
+
+  /** What happens when a limit of the length is reached. */
+  public enum Overflow {
+    /** The oldest ready message is dropped. */
+    DROP_HEAD,
+    /** A new message is refused. */
+    REJECT_PUBLISH,
+    /** A new message is refused and dead-lettered. */
+    REJECT_PUBLISH_DLX
+  }
+
+  /** The settings of a queue with these arguments, and with these keys in its two policies. */
+  public static QueueSettings of(
+      Map<String, Object> arguments, Map<String, Object> policy, Map<String, Object> operator) {
+    QueueType type = QueueType.of(arguments);
+    Function<QueueArgument, @Nullable Object> value =
+        row -> row.valueOf(type, arguments, policy, operator);
+    Function<QueueArgument, @Nullable String> text =
+        row -> value.apply(row) instanceof String string ? string : null;
+    ToLongFunction<QueueArgument> limit = row -> row.limitOf(value.apply(row));
+
+    boolean single = Boolean.TRUE.equals(value.apply(QueueArgument.SINGLE_ACTIVE_CONSUMER));
+    // Neither a retry delay nor a priority may let a later message of a group overtake.
+    boolean groups = Boolean.TRUE.equals(value.apply(QueueArgument.MESSAGE_GROUPS));
+    String overflow = text.apply(QueueArgument.OVERFLOW);
+    String retryType = text.apply(QueueArgument.RETRY_TYPE);
+    long retryDelay = limit.applyAsLong(QueueArgument.RETRY_MIN);
+    boolean retries = retryType != null && !retryType.equals("disabled") && retryDelay != UNLIMITED;
+    int maxPriority =
+        type.maxPriority == 0 && value.apply(QueueArgument.MAX_PRIORITY) instanceof Number own
+            ? Math.max(1, own.intValue()) // as in RabbitMQ, also 0 gives two priorities
+            : type.maxPriority;
+    ExtraRoom extra = ExtraRoom.of(arguments);
+    return new QueueSettings(
+        limit.applyAsLong(QueueArgument.MESSAGE_TTL),
+        limit.applyAsLong(QueueArgument.EXPIRES),
+        ExtraRoom.add(limit.applyAsLong(QueueArgument.MAX_LENGTH), extra.messages()),
+        ExtraRoom.add(limit.applyAsLong(QueueArgument.MAX_LENGTH_BYTES), extra.bytes()),
+        overflow == null
+            ? Overflow.DROP_HEAD
+            : Overflow.valueOf(overflow.replace('-', '_').toUpperCase(Locale.ROOT)),
+        text.apply(QueueArgument.DEAD_LETTER_EXCHANGE),
+        text.apply(QueueArgument.DEAD_LETTER_ROUTING_KEY),
+        "at-least-once".equals(value.apply(QueueArgument.DEAD_LETTER_STRATEGY)),
+        value.apply(QueueArgument.DELIVERY_LIMIT) == null
+            ? type.defaultDeliveryLimit()
+            : limit.applyAsLong(QueueArgument.DELIVERY_LIMIT),
+        retries && !groups ? retryDelay : 0,
+        limit.applyAsLong(QueueArgument.RETRY_MAX),
+        single,
+        limit.applyAsLong(QueueArgument.CONSUMER_TIMEOUT),
+        QueueArgument.CONSUMER_TIMEOUT.limitOf(
+            QueueArgument.CONSUMER_TIMEOUT.valueOf(type, Map.of(), policy, operator)),
+        groups ? 0 : maxPriority,
+        groups ? 0 : type.defaultPriority,
+        groups && !single,
+        text.apply(QueueArgument.TRANSFORMATION),
+        Boolean.TRUE.equals(value.apply(QueueArgument.LAST_VALUE)),
+        limit.applyAsLong(QueueArgument.MAX_AGE),
+        policy.get(PolicyDefinition.HISTORY_STREAM) instanceof String name ? name : null,
+        MILLION_SECONDS_NANOS / limit.applyAsLong(QueueArgument.MAX_DELIVERY_RATE),
+        Boolean.TRUE.equals(value.apply(QueueArgument.DEDUPLICATION))
+            ? Objects.requireNonNullElse(
+                text.apply(QueueArgument.DEDUPLICATION_HEADER), KeyHeaders.DEDUPLICATION)
+            : null,
+        // Release 0.1.0 has stored any value.
+        KeyHeaders.number(value.apply(QueueArgument.CACHE_SIZE), KeyHeaders.MAX_KEYS),
+        KeyHeaders.number(value.apply(QueueArgument.CACHE_TTL), QueueArgument.MAX_MILLIS));
+  }
+
+  /** How long a consumer may keep a message; {@code ownMs} is 0 unless it has a timeout itself. */
+  public long timeoutOfConsumer(long ownMs) {
+    if (ownMs == NO_CONSUMER_TIMEOUT) {
+      return UNLIMITED;
+    }
+    return ownMs > 0 ? Math.min(ownMs, maxConsumerTimeout) : consumerTimeout;
+  }
+
+  /** Whether they can give a new message a time to live, take it for a duplicate, or refuse it. */
+  public boolean judgesArrivals() {
+    return messageTtl != UNLIMITED
+        || deduplicationHeader != null
+        || cacheSize != 0
+        || cacheTtl != 0
+        || lastValue
+        || refusesWhenFull();
+  }
+
+  public boolean refusesWhenFull() {
+    return limitsLength() && overflow != Overflow.DROP_HEAD;
+  }
+
+  /** Whether a message that a length limit refuses becomes a dead letter. */
+  public boolean deadLettersRefused() {
+    return overflow == Overflow.REJECT_PUBLISH_DLX && deadLetterExchange != null;
+  }
+
+  /** Whether the queue drops its oldest messages when so many, with so many bytes, are ready. */
+  public boolean dropsAt(long messages, long bytes) {
+    return overflow == Overflow.DROP_HEAD && (messages > maxLength || bytes > maxBytes);
+  }
+
+  /** Whether messages that leave the queue are forwarded. */
+  public boolean makesLetters() {
+    return deadLetterExchange != null || historyStream != null;
+  }
+
+  public boolean limitsLength() {
+    return maxLength != UNLIMITED || maxBytes != UNLIMITED;
+  }
+}

@@ -1,0 +1,75 @@
+package io.quorate.raftqueue.api.catalog;
+
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A virtual host.
+ *
+ * @param limits {@link #MAX_CONNECTIONS}, {@link #MAX_QUEUES} and {@link #MAX_BYTES}; none without
+ *     an entry
+ * @param description for users; can be empty
+ * @param tags for users
+ * @param defaultQueueType {@code classic} or {@code quorum}: the type of new durable queues that
+ *     are declared without one; null: classic
+ * @param revision rises with each change of any virtual host. In a change it is that of the
+ *     definition to replace, or {@link #NEW}
+ * @param isProtected whether its deletion is refused; from level 2 on
+ * @param id tells it from a deleted one of the same name; 0 if it was created below level 3. The
+ *     catalog assigns it
+ */
+public record VhostDefinition(
+    String name,
+    Map<String, Long> limits,
+    String description,
+    List<String> tags,
+    @Nullable String defaultQueueType,
+    long revision,
+    boolean isProtected,
+    long id) {
+
+  public static final String MAX_CONNECTIONS = "max-connections";
+  public static final String MAX_QUEUES = "max-queues";
+
+  /** The quota for the messages of all its queues and streams; from level 2 on. */
+  public static final String MAX_BYTES = "max-bytes";
+
+  /** The revision of a virtual host that must not exist. */
+  public static final long NEW = 0;
+
+  public VhostDefinition(String name, Map<String, Long> limits) {
+    this(name, limits, "", List.of(), null, NEW);
+  }
+
+  /** A virtual host that can be deleted. */
+  public VhostDefinition(
+      String name,
+      Map<String, Long> limits,
+      String description,
+      List<String> tags,
+      @Nullable String defaultQueueType,
+      long revision) {
+    this(name, limits, description, tags, defaultQueueType, revision, false, 0);
+  }
+
+  public VhostDefinition withProtection(boolean other) {
+    return new VhostDefinition(
+        name, limits, description, tags, defaultQueueType, revision, other, id);
+  }
+
+  public VhostDefinition withLimits(Map<String, Long> others) {
+    return new VhostDefinition(
+        name, others, description, tags, defaultQueueType, revision, isProtected, id);
+  }
+
+  public VhostDefinition withId(long other) {
+    return new VhostDefinition(
+        name, limits, description, tags, defaultQueueType, revision, isProtected, other);
+  }
+
+  public VhostDefinition withRevision(long other) {
+    return new VhostDefinition(
+        name, limits, description, tags, defaultQueueType, other, isProtected, id);
+  }
+}

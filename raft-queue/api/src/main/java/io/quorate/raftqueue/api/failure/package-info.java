@@ -1,0 +1,5 @@
+/** Why an operation is refused, or a node cannot go on. */
+@NullMarked
+package io.quorate.raftqueue.api.failure;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,22 @@
+package io.quorate.raftqueue.api.message;
+
+/**
+ * Which messages {@code Broker.peek} reads.
+ *
+ * @param position the first one: at this position or, if there is none, next to it
+ * @param backwards towards the front of the queue
+ * @param maxMessages at least 1; {@code peek.messages} limits it too
+ * @param maxBodyBytes longer bodies are cut
+ */
+public record PeekOptions(long position, boolean backwards, int maxMessages, int maxBodyBytes) {
+
+  /** Position of the oldest message. */
+  public static final long FRONT = 0;
+
+  /** Position of the newest message, to read backwards. */
+  public static final long END = Long.MAX_VALUE;
+
+  public PeekOptions withMaxMessages(int other) {
+    return new PeekOptions(position, backwards, other, maxBodyBytes);
+  }
+}

@@ -1,0 +1,19 @@
+package io.quorate.raftqueue.api.message;
+
+import io.quorate.message.v1.PeekedMessage;
+import java.util.List;
+
+/**
+ * A page of messages.
+ *
+ * @param messages in the order in which they were read
+ * @param next the position at which the next page begins; 0 after the last one
+ */
+public record PeekResult(List<PeekedMessage> messages, long next) {
+  /** The bytes of all bodies and properties. */
+  public long payload() {
+    return messages.stream()
+        .mapToLong(one -> MessageSize.payload(one.getDelivery().getMessage()))
+        .sum();
+  }
+}

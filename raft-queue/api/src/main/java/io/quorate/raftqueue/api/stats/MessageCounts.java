@@ -1,0 +1,160 @@
+package io.quorate.raftqueue.api.stats;
+
+import io.quorate.raftqueue.api.catalog.Catalog;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * What the clients of one node have done with messages since it started, by virtual host and by
+ * exchange. Counts end with their definitions, so the catalog bounds them. Thread-safe.
+ */
+public final class MessageCounts {
+
+  public static final Set<MessageEvent> OF_VHOSTS =
+      Set.copyOf(
+          EnumSet.complementOf(EnumSet.of(MessageEvent.PUBLISH_IN, MessageEvent.PUBLISH_OUT)));
+
+  /** So many exchanges of a virtual host are kept without a search for deleted ones. */
+  private static final int MIN_SEARCH = 1_000;
+
+  private final Catalog catalog;
+  private final Map<String, OfVhost> vhosts = new ConcurrentHashMap<>();
+
+  /** Of deleted virtual hosts: the totals of the node must not fall. */
+  private final Map<String, Long> ofDeleted = new HashMap<>();
+
+  public MessageCounts(Catalog catalog) {
+    this.catalog = catalog;
+  }
+
+  /** A connection can keep the result. */
+  public OfVhost of(String vhost) {
+    return vhosts.computeIfAbsent(vhost, OfVhost::new);
+  }
+
+  /** Call when virtual hosts may have been deleted. */
+  public synchronized void forgetDeletedVhosts() {
+    for (OfVhost vhost : vhosts.values()) {
+      if (catalog.vhost(vhost.name) == null) {
+        vhosts.remove(vhost.name);
+        vhost.addTo(ofDeleted);
+      }
+    }
+  }
+
+  /** Of the whole node, by label. */
+  public synchronized Map<String, Long> totals() {
+    Map<String, Long> totals = new HashMap<>();
+    OF_VHOSTS.forEach(
+        event -> totals.put(event.label(), ofDeleted.getOrDefault(event.label(), 0L)));
+    for (OfVhost vhost : vhosts.values()) {
+      vhost.addTo(totals);
+      vhost.forgetDeletedExchanges();
+    }
+    return totals;
+  }
+
+  /** The virtual hosts that clients have used, by name. */
+  public Map<String, OfVhost> vhosts() {
+    return Map.copyOf(vhosts);
+  }
+
+  /** The counts of a virtual host and of its exchanges. */
+  public final class OfVhost {
+    private final String name;
+    private final Counter[] counters = new Counter[MessageEvent.values().length];
+    private final Map<String, OfExchange> exchanges = new ConcurrentHashMap<>();
+    private volatile int searchAt = MIN_SEARCH;
+
+    private OfVhost(String name) {
+      this.name = name;
+      OF_VHOSTS.forEach(event -> counters[event.ordinal()] = new Counter());
+    }
+
+    public void add(MessageEvent event, int count) {
+      counters[event.ordinal()].total.add(count);
+    }
+
+    /**
+     * @param queues that the message goes to
+     */
+    public void onPublished(String exchange, int queues) {
+      add(MessageEvent.PUBLISH, 1);
+      OfExchange counts = exchanges.get(exchange);
+      if (counts == null) {
+        if (exchanges.size() >= searchAt) {
+          forgetDeletedExchanges();
+        }
+        counts = exchanges.computeIfAbsent(exchange, key -> new OfExchange());
+      }
+      counts.in.total.increment();
+      counts.out.total.add(queues);
+    }
+
+    public void onUnroutable(boolean isReturned) {
+      add(isReturned ? MessageEvent.RETURN_UNROUTABLE : MessageEvent.DROP_UNROUTABLE, 1);
+    }
+
+    public void onDelivered(boolean isGet, boolean isAutoAck, boolean isRedelivered) {
+      add(MessageEvent.ofDelivery(isGet, isAutoAck), 1);
+      if (isRedelivered) {
+        add(MessageEvent.REDELIVER, 1);
+      }
+    }
+
+    /** By label. */
+    public Map<String, QueueStats.Traffic> read() {
+      Map<String, QueueStats.Traffic> read = new HashMap<>();
+      OF_VHOSTS.forEach(event -> read.put(event.label(), counters[event.ordinal()].read()));
+      return read;
+    }
+
+    /** The exchanges that clients have published to, by name. */
+    public Map<String, OfExchange> exchanges() {
+      forgetDeletedExchanges();
+      return Map.copyOf(exchanges);
+    }
+
+    private void addTo(Map<String, Long> totals) {
+      for (MessageEvent event : OF_VHOSTS) {
+        totals.merge(event.label(), counters[event.ordinal()].total.sum(), Long::sum);
+      }
+    }
+
+    private void forgetDeletedExchanges() {
+      exchanges.keySet().removeIf(exchange -> catalog.exchange(name, exchange) == null);
+      searchAt = Math.max(MIN_SEARCH, 2 * exchanges.size());
+    }
+  }
+
+  /** The counts of an exchange. */
+  public static final class OfExchange {
+    private final Counter in = new Counter();
+    private final Counter out = new Counter();
+
+    /** By label. */
+    public Map<String, QueueStats.Traffic> read() {
+      return Map.of(
+          MessageEvent.PUBLISH_IN.label(), in.read(),
+          MessageEvent.PUBLISH_OUT.label(), out.read());
+    }
+  }
+
+  /** Counting reads no clock: a sample ends when the counter is read. */
+  private static final class Counter {
+    final LongAdder total = new LongAdder();
+    private long readNanos = System.nanoTime();
+    private final Throughput sampled = new Throughput(readNanos);
+
+    synchronized QueueStats.Traffic read() {
+      long nanoTime = System.nanoTime();
+      sampled.add(total.sum() - sampled.total(), readNanos);
+      readNanos = nanoTime;
+      return new QueueStats.Traffic(sampled.total(), sampled.perSecond(nanoTime));
+    }
+  }
+}

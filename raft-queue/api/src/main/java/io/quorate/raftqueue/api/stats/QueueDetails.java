@@ -1,0 +1,67 @@
+package io.quorate.raftqueue.api.stats;
+
+import com.google.protobuf.ByteString;
+import io.quorate.raftqueue.api.stream.StreamStats;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The figures of a queue that only monitoring and bridges read. Bytes are those of bodies and
+ * properties.
+ *
+ * @param residentMessages those in the leader's memory; the others are paged out
+ * @param memory what the resident messages take
+ * @param headProperties of the oldest message, as AMQP 0-9-1 encodes them. Empty if it is paged
+ *     out, has another protocol, or has very long ones. Only the timestamp if that is its arrival
+ * @param quietMs since a message has entered the queue, was delivered or was acknowledged
+ * @param events since the leader began to lead, by {@link MessageEvent#label}; without those that
+ *     have not happened
+ * @param freeCredit how many messages the consumers of priority 0 or more could receive now
+ * @param stream null unless it is one. Its records count as ready messages
+ */
+public record QueueDetails(
+    long bytes,
+    long readyBytes,
+    long unackedBytes,
+    long residentMessages,
+    long residentBytes,
+    long memory,
+    ByteString headProperties,
+    long quietMs,
+    Map<String, QueueStats.Traffic> events,
+    long freeCredit,
+    @Nullable StreamStats stream,
+    boolean isPaused,
+    QueueAges ages) {
+
+  /** Of a queue that is no stream. */
+  public QueueDetails(
+      long bytes,
+      long readyBytes,
+      long unackedBytes,
+      long residentMessages,
+      long residentBytes,
+      long memory,
+      ByteString headProperties,
+      long quietMs,
+      Map<String, QueueStats.Traffic> events) {
+    this(
+        bytes,
+        readyBytes,
+        unackedBytes,
+        residentMessages,
+        residentBytes,
+        memory,
+        headProperties,
+        quietMs,
+        events,
+        0,
+        null,
+        false,
+        QueueAges.NONE);
+  }
+
+  public QueueStats.Traffic count(MessageEvent event) {
+    return events.getOrDefault(event.label(), QueueStats.Traffic.NONE);
+  }
+}

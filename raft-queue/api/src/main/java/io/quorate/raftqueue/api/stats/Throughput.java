@@ -1,0 +1,53 @@
+package io.quorate.raftqueue.api.stats;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Counts something, and how much of it there is per second. The rate is that of the last complete
+ * sample, of five seconds or more, so it does not jump because a sample has just begun. For one
+ * thread.
+ */
+public final class Throughput {
+
+  private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private long total;
+  private long atBegin;
+  private long beginNanos;
+  private double perSecond;
+
+  public Throughput(long nanoTime) {
+    this.beginNanos = nanoTime;
+  }
+
+  public void add(long count, long nanoTime) {
+    if (nanoTime - beginNanos >= SAMPLE_NANOS) {
+      endSample(nanoTime);
+    }
+    total += count;
+  }
+
+  /** Adds to the total, and not to the rate. */
+  public void addEarlier(long count) {
+    total += count;
+    atBegin += count;
+  }
+
+  private void endSample(long nanoTime) {
+    perSecond =
+        (total - atBegin)
+            * (double) TimeUnit.SECONDS.toNanos(1)
+            / Math.max(1, nanoTime - beginNanos);
+    atBegin = total;
+    beginNanos = nanoTime;
+  }
+
+  public long total() {
+    return total;
+  }
+
+  public double perSecond(long nanoTime) {
+    add(0, nanoTime);
+    return perSecond;
+  }
+}

@@ -1,0 +1,130 @@
+package io.quorate.raftqueue.queue.leader.consumers;
+
+import io.quorate.link.v1.ConsumerState;
+import io.quorate.link.v1.MemberState;
+import io.quorate.raftqueue.api.memory.MemoryBudget;
+import io.quorate.raftqueue.api.message.ConsumerOptions;
+import org.jspecify.annotations.Nullable;
+
+/** A consumer, or the gets of one node from one queue, in the memory of the leader. */
+public final class Consumer {
+
+  private final FrontendSession frontend;
+  private final ConsumerState state;
+  private final long windowBytes;
+
+  /** How many more messages it may be sent. */
+  public long credit;
+
+  /** Bytes sent, or about to be sent, that the frontend has not written to the client yet. */
+  public long inFlightBytes;
+
+  /** Messages that it has. */
+  public int unacked;
+
+  /** When it acked its last message, or got the first one. */
+  public long idleSinceNanos;
+
+  public boolean cancelled;
+
+  /** Orders the {@link QueueConsumers} of one priority. */
+  long rank;
+
+  /** Until when its drain waits for memory; null if none does. */
+  public @Nullable Long drainUntilNanos;
+
+  public Consumer(FrontendSession frontend, ConsumerState state) {
+    this.frontend = frontend;
+    this.state = state;
+    this.windowBytes = state.getWindowBytes() == 0 ? Long.MAX_VALUE : state.getWindowBytes();
+    this.credit = state.getCredit();
+    this.inFlightBytes = state.getInFlightBytes();
+    this.cancelled = state.getCancelled();
+  }
+
+  public FrontendSession frontend() {
+    return frontend;
+  }
+
+  public long id() {
+    return state.getId();
+  }
+
+  public long queueId() {
+    return state.getQueueId();
+  }
+
+  public boolean autoAck() {
+    return state.getAutoAck();
+  }
+
+  boolean isExclusive() {
+    return state.getExclusive();
+  }
+
+  long priority() {
+    return state.getPriority();
+  }
+
+  /** How long it may keep a message; 0 leaves that to the queue. */
+  public long timeoutMs() {
+    return state.getTimeoutMs();
+  }
+
+  /** Whether the broker itself consumes. No client can have this timeout. */
+  public boolean isBridge() {
+    return isBridge(state);
+  }
+
+  public static boolean isBridge(ConsumerState state) {
+    return state.getTimeoutMs() == ConsumerOptions.NO_TIMEOUT;
+  }
+
+  /** Its group in a stream, as it was when it came to this leader. */
+  public MemberState member() {
+    return state.getMember();
+  }
+
+  public boolean isForGets() {
+    return state.getForGets();
+  }
+
+  /** Whether it counts as a consumer of its queue. */
+  public boolean isActive() {
+    return !state.getForGets() && !cancelled;
+  }
+
+  public boolean canReceive() {
+    return wantsMore()
+        && frontend.unackedLimit.allowsMoreFor(this)
+        && frontend.hasRoomFor(queueId(), isCaughtUp());
+  }
+
+  private boolean wantsMore() {
+    return isActive() && credit > 0 && inFlightBytes < windowBytes && frontend.connected;
+  }
+
+  /** Its credit, if a shortage of the broker may keep it from being used; otherwise 0. */
+  public long heldCredit() {
+    return wantsMore() && (frontend.room.isShort() || !frontend.unackedLimit.allowsMoreFor(this))
+        ? credit
+        : 0;
+  }
+
+  /** The credit that it uses now, or when a shortage of the broker ends. */
+  public long usableCredit() {
+    return canReceive() ? credit : heldCredit();
+  }
+
+  /** Whether it gets a small message whatever the memory of its node. */
+  public boolean isCaughtUp() {
+    // One without a window never reports what it has handled.
+    return inFlightBytes < MemoryBudget.SMALL_BYTES || windowBytes == Long.MAX_VALUE;
+  }
+
+  /** It has one unacknowledged message less. */
+  public void onReleased() {
+    unacked--;
+    frontend.unackedLimit.onRemoved(this);
+  }
+}

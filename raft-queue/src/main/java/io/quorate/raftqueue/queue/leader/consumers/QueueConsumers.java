@@ -1,0 +1,227 @@
+package io.quorate.raftqueue.queue.leader.consumers;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The consumers of one queue, and which of them receives the next message. */
+public final class QueueConsumers {
+
+  private static final Comparator<Consumer> ORDER =
+      Comparator.comparingLong(Consumer::priority).reversed().thenComparingLong(one -> one.rank);
+
+  /** In their {@link #ORDER}. */
+  private final List<Consumer> consumers = new ArrayList<>();
+
+  /** Where the search for the next consumer begins. */
+  private int turn;
+
+  /** Without it, each new consumer would cost a search through all others. */
+  private boolean hadExclusive;
+
+  /** False if a search has found no credit, and none was granted since. */
+  private boolean mayHaveCredit;
+
+  /** Where the last search has found a consumer that can receive. */
+  private int lastFound;
+
+  private long ranks;
+
+  public void add(Consumer consumer) {
+    insert(consumer, ++ranks);
+    hadExclusive |= consumer.isExclusive();
+    mayHaveCredit |= consumer.credit > 0;
+  }
+
+  private void insert(Consumer consumer, long rank) {
+    consumer.rank = rank;
+    consumers.add(-Collections.binarySearch(consumers, consumer, ORDER) - 1, consumer);
+  }
+
+  /** Negative if it is not among them. */
+  private int indexOf(Consumer consumer) {
+    int index = Collections.binarySearch(consumers, consumer, ORDER);
+    return index >= 0 && consumers.get(index) == consumer ? index : -1;
+  }
+
+  /** Before the others of its priority. */
+  public void putFirst(Consumer consumer) {
+    if (indexOf(consumer) >= 0) {
+      remove(consumer);
+      ranks++;
+      insert(consumer, -ranks);
+    }
+  }
+
+  public void remove(Consumer consumer) {
+    int index = indexOf(consumer);
+    if (index >= 0) {
+      consumers.remove(index);
+    }
+  }
+
+  public void addCredit(Consumer consumer, long credit) {
+    consumer.credit += credit;
+    mayHaveCredit = true;
+  }
+
+  /** A new set, which the caller may change. */
+  public Set<Consumer> allActive() {
+    return consumers.stream()
+        .filter(Consumer::isActive)
+        .collect(Collectors.toCollection(LinkedHashSet::new));
+  }
+
+  public boolean isEmpty() {
+    return consumers.isEmpty();
+  }
+
+  public int count() {
+    return (int) consumers.stream().filter(Consumer::isActive).count();
+  }
+
+  public boolean anyActive() {
+    return consumers.stream().anyMatch(Consumer::isActive);
+  }
+
+  public boolean anyConnected() {
+    return consumers.stream().anyMatch(c -> c.isActive() && c.frontend().connected);
+  }
+
+  public boolean anyExclusive() {
+    return hadExclusive && consumers.stream().anyMatch(c -> c.isActive() && c.isExclusive());
+  }
+
+  /** Whether a consumer of another node and this one exclude each other. */
+  public boolean exclude(Consumer newcomer) {
+    return (hadExclusive || newcomer.isExclusive())
+        && consumers.stream()
+            .anyMatch(
+                c ->
+                    c.isActive()
+                        && c.frontend().node() != newcomer.frontend().node()
+                        && (c.isExclusive() || newcomer.isExclusive()));
+  }
+
+  /** Since when a consumer with messages has not acked one; {@code now} without such a consumer. */
+  public long idleSinceNanos(long now) {
+    long since = now;
+    for (Consumer consumer : consumers) {
+      if (consumer.unacked > 0 && consumer.idleSinceNanos - since < 0) {
+        since = consumer.idleSinceNanos;
+      }
+    }
+    return since;
+  }
+
+  /** How many messages the consumers could receive now. */
+  public long credit() {
+    long credit = 0;
+    for (Consumer consumer : consumers) {
+      credit += consumer.usableCredit();
+    }
+    return credit;
+  }
+
+  /** What the consumers with this priority or a higher one can receive now. */
+  public long creditFrom(long priority) {
+    long credit = 0;
+    for (Consumer consumer : consumers) {
+      credit += consumer.priority() >= priority && consumer.canReceive() ? consumer.credit : 0;
+    }
+    return credit;
+  }
+
+  public long heldCredit() {
+    if (!mayHaveCredit) {
+      return 0;
+    }
+    long credit = 0;
+    for (Consumer consumer : consumers) {
+      credit += consumer.heldCredit();
+    }
+    return credit;
+  }
+
+  public boolean anyCanReceive() {
+    if (!mayHaveCredit) {
+      return false;
+    }
+    boolean hasCredit = false;
+    int count = consumers.size();
+    for (int i = 0; i < count; i++) {
+      int index = (lastFound + i) % count;
+      Consumer consumer = consumers.get(index);
+      if (consumer.canReceive()) {
+        lastFound = index;
+        return true;
+      }
+      hasCredit |= consumer.credit > 0;
+    }
+    mayHaveCredit = hasCredit;
+    return false;
+  }
+
+  /**
+   * The consumer that receives messages alone ({@code x-single-active-consumer}): the first of the
+   * highest priority. One that has messages keeps its place among equals; a higher priority waits
+   * until they are acked. So the messages are never with two active consumers.
+   */
+  public @Nullable Consumer active() {
+    Consumer first = null;
+    for (Consumer consumer : consumers) {
+      if (consumer.isActive()) {
+        first = first == null ? consumer : first;
+        if (consumer.unacked > 0) {
+          return consumer == first || consumer.priority() == first.priority() ? consumer : null;
+        }
+      }
+    }
+    return first;
+  }
+
+  /** As {@link #active}; while a higher priority waits, the consumer that it waits for. */
+  public @Nullable Consumer activeOrLeaving() {
+    for (Consumer consumer : consumers) {
+      if (consumer.isActive() && consumer.unacked > 0) {
+        return consumer;
+      }
+    }
+    return active();
+  }
+
+  /**
+   * The consumer that receives the next message: of those that can, the highest priority, and in
+   * turn among equals. Null if none can.
+   */
+  public @Nullable Consumer next() {
+    Consumer next = null;
+    int count = consumers.size();
+    int nextIndex = 0;
+    for (int i = 0; i < count; i++) {
+      int index = (turn + i) % count;
+      Consumer candidate = consumers.get(index);
+      if (candidate.canReceive() && (next == null || candidate.priority() > next.priority())) {
+        next = candidate;
+        nextIndex = index;
+        if (candidate.priority() == consumers.get(0).priority()) {
+          break;
+        }
+      }
+    }
+    if (next != null) {
+      turn = (nextIndex + 1) % count;
+    }
+    return next;
+  }
+
+  /** The message for the result of {@link #next} has to wait, which must not cost it its turn. */
+  public void keepTurn(Consumer consumer) {
+    turn = Math.max(0, indexOf(consumer));
+  }
+}

@@ -1,0 +1,5 @@
+/** The frontends of other nodes and their consumers, with their credit and their room. */
+@NullMarked
+package io.quorate.raftqueue.queue.leader.consumers;
+
+import org.jspecify.annotations.NullMarked;

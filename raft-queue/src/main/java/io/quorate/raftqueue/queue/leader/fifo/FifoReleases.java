@@ -1,0 +1,167 @@
+package io.quorate.raftqueue.queue.leader.fifo;
+
+import io.quorate.log.v1.DeliveredMessages;
+import io.quorate.log.v1.Operation;
+import io.quorate.message.v1.Feedback;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.message.MessageSize;
+import io.quorate.raftqueue.queue.Holds;
+import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.leader.consumers.FrontendSession;
+import io.quorate.raftqueue.queue.leader.consumers.Unacked;
+import io.quorate.raftqueue.queue.leader.context.Operations;
+import io.quorate.raftqueue.queue.leader.fifo.Removals.ByAck;
+import io.quorate.raftqueue.queue.leader.fifo.Removals.Reason;
+import io.quorate.raftqueue.queue.leader.lifecycle.QueueLeader;
+import io.quorate.raftqueue.queue.leader.messages.UnackedMessages;
+import io.quorate.raftqueue.queue.leader.turns.Turn;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** Decides the acks, rejections and requeues of one queue. */
+final class FifoReleases implements QueueLeader.Releases {
+
+  static final Feedback UNCOUNTED = Feedback.newBuilder().setIsUncounted(true).build();
+
+  private final FifoLeader queue;
+
+  FifoReleases(FifoLeader queue) {
+    this.queue = queue;
+  }
+
+  @Override
+  public Operation decide(
+      FrontendSession frontend, Operation operation, Predicate<Unacked> meant, Turn turn) {
+    DeliveredMessages messages = Operations.released(operation);
+    QueueState state = queue.state();
+    if (state != null
+        && Holds.isWithdrawal(messages)
+        && queue.withdrawals.hasAll(messages.getPositionsList())) {
+      queue.withdrawals.propose(state.messages(), messages.getPositionsList());
+      return queue.removals.decide(
+          Reason.WITHDRAWN, new ByAck(operation), messages.getPositionsList(), turn);
+    }
+    List<Long> valid =
+        queue.states.unacked().decideRelease(frontend, messages, meant, operation.hasRequeue());
+    if (operation.hasRequeue()) {
+      return decideRequeue(operation, valid);
+    }
+    if (state != null && state.keys() != null) {
+      queue.states.unacked().onAcking(valid);
+    }
+    if (!messages.getRejected()) {
+      queue.statistics().onAckedByClient(valid.size());
+    }
+    Reason reason = messages.getRejected() ? Reason.REJECTED : Reason.ACKED;
+    return queue.removals.decide(reason, new ByAck(operation), valid, turn);
+  }
+
+  private Operation decideRequeue(Operation operation, List<Long> valid) {
+    DeliveredMessages messages = operation.getRequeue();
+    if (isUncounted(messages, valid)) {
+      return operation.toBuilder().setRequeue(uncounted(messages, valid)).build();
+    }
+    if (!messages.getFeedback().getIsByNode()) {
+      valid.forEach(queue.states.unacked()::onGivenBack);
+    }
+    List<Long> retries = queue.rules.delays.retryTimes(valid, messages.getFeedback().getDelayMs());
+    return Operations.withPositions(operation, valid, retries);
+  }
+
+  /** Whether these deliveries do not count against the delivery limit if their messages return. */
+  boolean isUncounted(DeliveredMessages messages, List<Long> valid) {
+    return !messages.getRejected()
+        && !messages.getFeedback().getFailed()
+        && !valid.isEmpty()
+        && (messages.getFeedback().getIsUncounted() || isWithBridge(valid.get(0)));
+  }
+
+  static DeliveredMessages.Builder uncounted(DeliveredMessages messages, List<Long> valid) {
+    return messages.toBuilder().clearPositions().addAllPositions(valid).setFeedback(UNCOUNTED);
+  }
+
+  /** A bridge's delivery counts only if the bridge reports a failure. */
+  private boolean isWithBridge(long position) {
+    Unacked delivery = queue.states.unacked().get(position);
+    return delivery != null && delivery.consumer().isBridge();
+  }
+
+  @Override
+  public boolean hasAll(
+      FrontendSession frontend, DeliveredMessages released, Predicate<Unacked> meant) {
+    return Holds.isWithdrawal(released)
+        ? queue.withdrawals.hasAll(released.getPositionsList())
+        : queue.state() != null && queue.states.unacked().hasAll(frontend, released, meant);
+  }
+
+  @Override
+  public void begin(List<Long> positions) {
+    for (long position : positions) {
+      if (!queue.states.isWithdrawnLetter(position)) {
+        queue.states.unacked().beginRequeue(position);
+      }
+    }
+  }
+
+  @Override
+  public void end(List<Long> positions) {
+    QueueState state = queue.state();
+    if (state != null) {
+      positions.forEach(position -> queue.withdrawals.undo(state, position));
+    }
+    requeue(
+        new ArrayList<>(positions.stream().filter(queue.states.unacked()::endRequeue).toList()));
+  }
+
+  @Override
+  public boolean isAckAwaited() {
+    return queue.dispatch().awaitsAcks(queue);
+  }
+
+  @Override
+  public boolean anyRequeuing() {
+    return queue.states.unacked().anyRequeuing();
+  }
+
+  /** The leader itself requeues messages. It changes the list. */
+  void requeue(List<Long> positions) {
+    positions.removeIf(position -> !queue.states.unacked().beginRequeue(position));
+    Map<Boolean, List<Long>> byBridge =
+        positions.stream().collect(Collectors.partitioningBy(this::isWithBridge));
+    byBridge.forEach((isUncounted, some) -> proposeRequeue(some, isUncounted));
+  }
+
+  private void proposeRequeue(List<Long> positions, boolean isUncounted) {
+    for (int from = 0; from < positions.size(); from += MessageSize.MAX_POSITIONS) {
+      int to = Math.min(positions.size(), from + MessageSize.MAX_POSITIONS);
+      List<Long> some = positions.subList(from, to);
+      queue.context.append(
+          Operation.newBuilder()
+              .setRequeue(
+                  DeliveredMessages.newBuilder()
+                      .setQueueId(queue.id())
+                      .addAllPositions(some)
+                      .setFeedback(isUncounted ? UNCOUNTED : Broker.FAILED)
+                      .addAllReadyAtMs(
+                          isUncounted ? List.of() : queue.rules.delays.retryTimes(some, 0))));
+    }
+  }
+
+  @Override
+  public void onHeld(List<Long> positions, boolean isRemoval) {
+    QueueState state = queue.state();
+    for (long position : positions) {
+      queue.withdrawals.onApplied(position);
+      if (state != null && state.messages().has(position)) {
+        queue.states.onHeld(state.messages(), position);
+      }
+    }
+    if (isRemoval && state != null && state.keys() != null) {
+      UnackedMessages unacked = queue.states.unacked();
+      unacked.onAcking(positions.stream().filter(unacked::isHeld).toList());
+    }
+  }
+}

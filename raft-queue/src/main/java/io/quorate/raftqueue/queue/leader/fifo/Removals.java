@@ -1,0 +1,179 @@
+package io.quorate.raftqueue.queue.leader.fifo;
+
+import io.quorate.link.v1.Request;
+import io.quorate.log.v1.DeliveredMessages;
+import io.quorate.log.v1.Drop;
+import io.quorate.log.v1.LetterRoute;
+import io.quorate.log.v1.Operation;
+import io.quorate.log.v1.Purge;
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.queue.Removal;
+import io.quorate.raftqueue.queue.leader.consumers.FrontendSession;
+import io.quorate.raftqueue.queue.leader.context.Operations;
+import io.quorate.raftqueue.queue.leader.turns.Turn;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes each operation that removes messages from a classic or quorum queue, and decides whether
+ * they stay as letters. {@code Forwarder} ends those letters.
+ *
+ * <p>Invariant: a message leaves by a rule, or without the letter that a rule may want, only in a
+ * turn that has the catalog's lease.
+ */
+public final class Removals {
+
+  /** Why messages leave a queue. */
+  enum Reason {
+    /**
+     * They are processed. Without the lease they stay as letters, since the queue may have a
+     * history.
+     */
+    ACKED,
+    REJECTED,
+    /** An operator deletes or moves them: see {@link Withdrawals}. */
+    WITHDRAWN,
+    /** All messages leave that no consumer has, or all of a deleted queue. */
+    PURGED,
+    EXPIRED,
+    OVER_LENGTH,
+    DELIVERY_LIMIT,
+    /** A later message with their key is in a last-value queue. */
+    REPLACED
+  }
+
+  /** Who has asked for a removal. */
+  sealed interface Asker {}
+
+  /** A client has sent this ack, which its frontend has numbered. */
+  record ByAck(Operation ack) implements Asker {}
+
+  /** A client waits for the reply to this request. */
+  record ByRequest(FrontendSession frontend, Request request) implements Asker {}
+
+  private record ByBroker() implements Asker {}
+
+  /** The broker follows a rule of the queue, or acks for a consumer that sends no acks. */
+  static final Asker BROKER = new ByBroker();
+
+  private final FifoLeader queue;
+  private boolean isPurging;
+
+  Removals(FifoLeader queue) {
+    this.queue = queue;
+  }
+
+  /**
+   * The operation that removes messages. The caller appends it, unless it is a purge that {@link
+   * #fits} does not allow.
+   *
+   * @param positions none for a purge
+   */
+  Operation decide(Reason reason, Asker asker, List<Long> positions, Turn turn) {
+    return switch (reason) {
+      case ACKED -> ack(asker, positions, turn);
+      case REJECTED -> reject(((ByAck) asker).ack(), positions, turn);
+      case WITHDRAWN -> ((ByAck) asker).ack();
+      case PURGED -> purge(asker);
+      case EXPIRED -> byRule(Removal.EXPIRED, positions, turn);
+      case OVER_LENGTH -> byRule(Removal.OVER_LENGTH, positions, turn);
+      case DELIVERY_LIMIT -> byRule(Removal.DELIVERY_LIMIT, positions, turn);
+      case REPLACED -> byRule(Removal.REPLACED, positions, turn);
+    };
+  }
+
+  private Operation byRule(Removal removal, List<Long> positions, Turn turn) {
+    return Operation.newBuilder().setDrop(drop(removal, positions, turn)).build();
+  }
+
+  private Drop.Builder drop(Removal removal, List<Long> positions, Turn turn) {
+    if (!turn.hasLease()) {
+      throw new IllegalStateException(
+          "cannot drop messages as " + removal + " without the catalog's lease");
+    }
+    LetterRoute route = queue.deadLetters.routeOf(turn.settings());
+    Drop.Builder drop =
+        removal.toDrop(queue.id()).addAllPositions(positions).setDeadLetter(route != null);
+    return route != null ? drop.setRoute(route) : drop;
+  }
+
+  private Operation reject(Operation ack, List<Long> positions, Turn turn) {
+    Drop.Builder drop = drop(Removal.REJECTED, positions, turn);
+    if (!drop.getDeadLetter()) {
+      return Operations.withPositions(ack, positions, List.of());
+    }
+    DeliveredMessages messages = ack.getAck();
+    drop.setFeedback(messages.hasFeedback() ? messages.getFeedback() : Broker.FAILED);
+    return ack.toBuilder().setDrop(drop).build();
+  }
+
+  private Operation ack(Asker asker, List<Long> positions, Turn turn) {
+    Drop.Builder keeping = toHistory(positions, turn);
+    if (!(asker instanceof ByAck client)) {
+      return keeping != null
+          ? Operation.newBuilder().setDrop(keeping).build()
+          : Operation.newBuilder()
+              .setAck(
+                  DeliveredMessages.newBuilder()
+                      .setQueueId(queue.id())
+                      .addAllPositions(positions)
+                      .setCause(DeliveredMessages.Cause.NO_ACK))
+              .build();
+    }
+    // Its transaction may be held here, and then not commit.
+    Operation ack = client.ack();
+    boolean isUncounted = queue.releases().isUncounted(ack.getAck(), positions);
+    if (keeping != null) {
+      return ack.toBuilder()
+          .setDrop(isUncounted ? keeping.setFeedback(FifoReleases.UNCOUNTED) : keeping)
+          .build();
+    }
+    return isUncounted
+        ? ack.toBuilder().setAck(FifoReleases.uncounted(ack.getAck(), positions)).build()
+        : Operations.withPositions(ack, positions, List.of());
+  }
+
+  /**
+   * Keeps acked messages until the history has them, or turns out not to exist. Null without one.
+   */
+  private Drop.@Nullable Builder toHistory(List<Long> positions, Turn turn) {
+    String stream = turn.hasLease() ? turn.settings().historyStream() : null;
+    if (turn.hasLease() && stream == null) {
+      return null;
+    }
+    Drop.Builder drop =
+        Removal.ACKED.toDrop(queue.id()).setDeadLetter(true).addAllPositions(positions);
+    return stream != null ? drop.setRoute(LetterRoute.newBuilder().setRoutingKey(stream)) : drop;
+  }
+
+  private Operation purge(Asker asker) {
+    Purge.Builder purge =
+        Purge.newBuilder()
+            .setQueueId(queue.id())
+            .setUpToPosition(Objects.requireNonNull(queue.stored()).nextPosition() - 1)
+            .setKeepsLetters(true);
+    if (asker instanceof ByRequest client) {
+      purge
+          .addAllExceptPositions(queue.states.unacked().positions().toList())
+          .setRequest(client.frontend().idInLog(client.request()));
+    }
+    Operation operation = Operation.newBuilder().setPurge(purge).build();
+    isPurging = fits(operation);
+    return operation;
+  }
+
+  /** A purge lists all unacknowledged messages, so it can be too large for the log. */
+  boolean fits(Operation purge) {
+    return purge.getSerializedSize() <= queue.context.bounds().operationBytes();
+  }
+
+  /** See {@code Phase.PURGING}. */
+  boolean isPurging() {
+    return isPurging;
+  }
+
+  void onPurged() {
+    isPurging = false;
+  }
+}

@@ -1,0 +1,120 @@
+package io.quorate.raftqueue.queue.leader.limits;
+
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.queue.leader.consumers.Consumer;
+import io.quorate.raftqueue.queue.leader.context.Timer;
+import io.quorate.raftqueue.queue.leader.turns.QueueContext;
+import io.quorate.raftqueue.queue.leader.turns.Turn;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+
+/**
+ * Ends consumers that keep a message for too long: {@code x-consumer-timeout} of the consumer, or
+ * else of the queue, or else the node's default.
+ */
+public final class ConsumerTimeout {
+
+  /** How often messages are checked in the time that a consumer may keep them. */
+  private static final int TIMEOUT_CHECKS = 10;
+
+  private static final long MIN_TIMEOUT_CHECK_MS = 10;
+
+  private final QueueContext queue;
+  private final BiConsumer<Set<Consumer>, List<Long>> end;
+
+  /** At most the shortest timeout that a consumer has of its own. */
+  private long shortestOwnMs = QueueSettings.UNLIMITED;
+
+  /** The timeout for which the latest check is scheduled; unlimited while none is. */
+  private long scheduledForMs = QueueSettings.UNLIMITED;
+
+  /** Whether a check has found overdue consumers, and lacked the catalog's lease. */
+  private boolean awaitsLease;
+
+  private Timer timer = Timer.NONE;
+
+  /**
+   * @param end receives the overdue consumers, and the positions of overdue gets
+   */
+  public ConsumerTimeout(QueueContext queue, BiConsumer<Set<Consumer>, List<Long>> end) {
+    this.end = end;
+    this.queue = queue;
+  }
+
+  public void watch(Consumer consumer) {
+    if (consumer.timeoutMs() > 0) {
+      shortestOwnMs = Math.min(shortestOwnMs, consumer.timeoutMs());
+    }
+  }
+
+  private long findTimeoutMs(QueueSettings settings, long ownMs) {
+    long timeout = settings.timeoutOfConsumer(ownMs);
+    long usual = queue.defaultConsumerTimeoutMs();
+    if (usual == 0 || ownMs > 0 || timeout != QueueSettings.UNLIMITED) {
+      return timeout;
+    }
+    QueueDefinition definition = queue.definition();
+    return definition != null && definition.has(QueueRole.Rule.HAS_DEFAULT_TIMEOUT)
+        ? usual
+        : timeout;
+  }
+
+  /** Plans the next check. */
+  public void schedule(Turn turn) {
+    if (awaitsLease && turn.requireLease()) {
+      awaitsLease = false;
+      checkAfter(0);
+    }
+    long timeout = Math.min(shortestOwnMs, findTimeoutMs(turn.settings(), 0));
+    if (timeout < scheduledForMs && queue.messages().unackedCount() > 0) {
+      scheduledForMs = timeout;
+      checkAfter(
+          Math.max(MIN_TIMEOUT_CHECK_MS, Math.min(Timer.MAX_DELAY_MS, timeout / TIMEOUT_CHECKS)));
+    }
+  }
+
+  private void checkAfter(long delayMs) {
+    timer.cancel();
+    timer = queue.schedule(() -> check(queue.beginTurn()), delayMs);
+  }
+
+  /** Also forgets the timeouts of consumers that are gone. */
+  private void check(Turn turn) {
+    long now = queue.nanoTime();
+    QueueSettings settings = turn.settings();
+    shortestOwnMs = QueueSettings.UNLIMITED;
+    queue.consumers().allActive().forEach(this::watch);
+    Set<Consumer> overdue = new LinkedHashSet<>();
+    List<Long> gotten = new ArrayList<>(); // the gets of a node are one consumer
+    queue
+        .messages()
+        .forEachUnacked(
+            (position, message) -> {
+              watch(message.consumer());
+              long own = message.consumer().timeoutMs();
+              long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(findTimeoutMs(settings, own));
+              if (message.autoAcked() == null && now - message.sinceNanos() > timeoutNanos) {
+                if (message.consumer().isForGets()) {
+                  gotten.add(position);
+                } else {
+                  overdue.add(message.consumer());
+                }
+              }
+            });
+    if (!overdue.isEmpty() || !gotten.isEmpty()) {
+      if (!turn.requireLease()) { // a requeue counts against the delivery limit
+        awaitsLease = true;
+        return;
+      }
+      end.accept(overdue, gotten);
+    }
+    scheduledForMs = QueueSettings.UNLIMITED;
+    schedule(turn);
+  }
+}

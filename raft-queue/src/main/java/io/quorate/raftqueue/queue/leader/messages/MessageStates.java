@@ -1,0 +1,432 @@
+package io.quorate.raftqueue.queue.leader.messages;
+
+import io.quorate.raftqueue.api.message.MessageSize;
+import io.quorate.raftqueue.queue.leader.consumers.Consumer;
+import io.quorate.raftqueue.queue.leader.consumers.Unacked;
+import io.quorate.raftqueue.queue.storage.Column;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of each message of one queue at its leader, and all transitions.
+ *
+ * <pre>
+ *   deliver    READY                             --> UNACKED
+ *   handOver   READY, DELAYED, UNACKED           --> UNACKED
+ *   drop       READY, DELAYED (for a retry)      --> LEAVING
+ *   withdraw   READY, DELAYED, LETTER            --> LEAVING
+ *   reclaim    UNACKED                           --> READY
+ *   release    DELAYED                           --> READY
+ *   onEnqueued, onReturned                       --> READY, DELAYED
+ *   onLetterReleased                             --> LETTER, GONE
+ *   onDelayShortened                             --> READY, DELAYED
+ *   onHeld                                       --> HELD
+ *   onRemoved, onCancelling, onPurged            --> LETTER, GONE
+ * </pre>
+ *
+ * A decision from another state throws before anything is sent or proposed, and a new leadership
+ * rebuilds the states. The {@code on…} methods follow the log, which cannot be refused.
+ *
+ * <p>Only a message in flight has a record, in {@link UnackedMessages}. Any other state follows
+ * from the columns of the message, so a backlog takes no memory here.
+ */
+public final class MessageStates implements MessageView {
+
+  public enum State {
+    READY,
+    DELAYED,
+    /** A consumer has it. */
+    UNACKED,
+    /** Its removal is in the log and not applied. */
+    LEAVING,
+    /** A transaction of another shard decides what becomes of it. */
+    HELD,
+    /** It stays until it is forwarded: see {@code DeadLetters}. */
+    LETTER,
+    GONE
+  }
+
+  /** What the states depend on. */
+  public interface Source {
+    /** Null until the first message. */
+    @Nullable QueueMessages stored();
+
+    long letterCount();
+
+    long letterBytes();
+
+    /** Whether a consumer that is not handed over yet may have a message. */
+    boolean mayBeUnacked(long position);
+  }
+
+  private final Source source;
+
+  private final ReadyMessages ready = new ReadyMessages();
+  private final DelayedMessages delayed = new DelayedMessages();
+  private final UnackedMessages unacked = new UnackedMessages(this::leaveGroup);
+
+  /** Null until it is needed: most queues have no groups. */
+  private @Nullable MessageGroups groups;
+
+  /**
+   * @param passedUpToMs later delays have not passed
+   */
+  public MessageStates(Source source, long passedUpToMs) {
+    this.source = source;
+    delayed.begin(passedUpToMs);
+    QueueMessages messages = source.stored();
+    if (messages != null) {
+      delayed.recount(messages);
+      ready.addPriorities(messages);
+    }
+  }
+
+  public State of(long position) {
+    QueueMessages messages = source.stored();
+    return messages == null || !messages.has(position) ? State.GONE : of(messages, position);
+  }
+
+  /** Of a message that is stored. */
+  private State of(QueueMessages messages, long position) {
+    UnackedMessages.State inFlight = unacked.stateOf(position);
+    if (inFlight != null) {
+      return switch (inFlight) {
+        case DELIVERED -> State.UNACKED;
+        case LEAVING, TAKEN_LETTER -> State.LEAVING;
+        case HELD -> State.HELD;
+      };
+    }
+    if (source.letterCount() > 0 && messages.isDeadLetter(position)) {
+      return State.LETTER;
+    }
+    return delayed.isDelayed(messages, position) ? State.DELAYED : State.READY;
+  }
+
+  private void require(boolean isLegal, String transition, long position) {
+    if (!isLegal) {
+      throw new IllegalStateException(
+          "cannot %s the message at position %d: it is %s"
+              .formatted(transition, position, of(position)));
+    }
+  }
+
+  // ---- decide
+
+  /** For a message that was just read from the queue. */
+  public void deliver(QueueMessages messages, long position, Unacked delivery, boolean isByGroup) {
+    require(of(messages, position) == State.READY, "deliver", position);
+    unacked.add(position, delivery);
+    if (isByGroup) {
+      groups().onDelivered(messages, position, delivery.consumer());
+    }
+    ready.remove(position);
+  }
+
+  public boolean canHandOver(long position) {
+    State state = of(position);
+    return state == State.READY || state == State.DELAYED || state == State.UNACKED;
+  }
+
+  /** A consumer has a message from an earlier leader, or from before its link broke. */
+  public void handOver(QueueMessages messages, long position, Unacked delivery) {
+    require(canHandOver(position), "hand over", position);
+    delayed.onHandedOver(messages, position);
+    unacked.add(position, delivery);
+    if (MessageGroups.hasGroup(messages, position)) { // the settings may be unknown yet
+      groups().onDelivered(messages, position, delivery.consumer());
+    }
+    ready.remove(position);
+  }
+
+  /**
+   * Whether further drops have to wait until those in the log are applied. Each takes memory until
+   * then, and a whole backlog can be due at once.
+   */
+  public boolean hasTooManyLeaving() {
+    return unacked.notReady() - unacked.count() >= 2 * MessageSize.MAX_POSITIONS;
+  }
+
+  /** A rule of the queue removes a message. */
+  public void drop(QueueMessages messages, long position) {
+    require(isReady(position) || awaitsRetry(messages, position), "drop", position);
+    delayed.onHandedOver(messages, position);
+    leave(messages, position);
+  }
+
+  public boolean canWithdraw(long position) {
+    State state = of(position);
+    return state == State.READY || state == State.DELAYED || state == State.LETTER;
+  }
+
+  /** An operator removes a message. */
+  public void withdraw(QueueMessages messages, long position) {
+    require(canWithdraw(position), "withdraw", position);
+    if (messages.isDeadLetter(position)) {
+      unacked.takeLetter(position);
+    } else {
+      delayed.onHandedOver(messages, position);
+      leave(messages, position);
+    }
+    unacked.setWithdrawing(position, true);
+  }
+
+  /** A withdrawal is applied, or has no effect. Returns whether the message had one. */
+  public boolean endWithdrawal(long position) {
+    return unacked.setWithdrawing(position, false);
+  }
+
+  public boolean isWithdrawnLetter(long position) {
+    return unacked.isIn(UnackedMessages.State.TAKEN_LETTER, position);
+  }
+
+  private void leave(QueueMessages messages, long position) {
+    unacked.leave(position, messages.payload(position));
+    ready.remove(position);
+  }
+
+  /** A delivery was lost with its link. */
+  public void reclaim(QueueMessages messages, long position) {
+    require(unacked.get(position) != null, "reclaim", position);
+    unacked.remove(position);
+    ready.add(messages, position);
+  }
+
+  /** As {@link DelayedMessages#release}. */
+  public int release(QueueMessages messages, long passedUpToMs, int max, LongConsumer onReady) {
+    return delayed.release(
+        messages,
+        passedUpToMs,
+        max,
+        position -> {
+          ready.add(messages, position);
+          onReady.accept(position);
+        });
+  }
+
+  /** As {@link DelayedMessages#followClock}. */
+  public void followClock(QueueMessages messages, long nowMs, int max) {
+    delayed.followClock(messages, nowMs, max);
+  }
+
+  // ---- react
+
+  public void onEnqueued(QueueMessages messages, long position) {
+    delayed.delay(messages, position, messages.value(Column.READY_AT, position));
+    ready.addPriority(messages.value(Column.PRIORITY, position), position);
+  }
+
+  /** A message was requeued, or its withdrawal had no effect. Returns whether it is ready. */
+  public boolean onReturned(QueueMessages messages, long position, long readyAtMs) {
+    unacked.remove(position);
+    if (delayed.delay(messages, position, readyAtMs)) {
+      ready.remove(position); // it may have been reclaimed while its requeue was in the log
+      return false;
+    }
+    ready.add(messages, position);
+    return true;
+  }
+
+  /** A letter is about to be removed, or its withdrawal had no effect. */
+  public void onLetterReleased(long position) {
+    if (isWithdrawnLetter(position)) {
+      unacked.remove(position);
+    }
+  }
+
+  /** Returns whether the message has become ready. */
+  public boolean onDelayShortened(QueueMessages messages, long position, long formerMs) {
+    return delayed.remove(messages, position, formerMs)
+        && onReturned(messages, position, messages.value(Column.READY_AT, position));
+  }
+
+  public void onHeld(QueueMessages messages, long position) {
+    if (messages.isDeadLetter(position)) {
+      unacked.takeLetter(position);
+      return;
+    }
+    delayed.onHandedOver(messages, position);
+    unacked.hold(position, messages.payload(position));
+    if (MessageGroups.hasGroup(messages, position)) {
+      groups().onHeld(messages, position);
+    }
+    ready.remove(position);
+  }
+
+  /** A message is gone, or a letter. Returns its delivery if a consumer had it. */
+  public @Nullable Unacked onRemoved(long position) {
+    Unacked delivery = unacked.remove(position);
+    ready.remove(position);
+    delayed.onRemoved(position);
+    return delivery;
+  }
+
+  /** Before {@link #onRemoved}, while a message that may be delayed is still stored. */
+  public void onCancelling(QueueMessages messages, long position) {
+    delayed.onCancelling(messages, position);
+  }
+
+  public void onPurged(QueueMessages messages) {
+    unacked.allPositions().toList().stream()
+        .filter(position -> !messages.has(position))
+        .forEach(unacked::remove);
+    delayed.recount(messages);
+  }
+
+  /** The queue is deleted, or has left the shard. */
+  public void onDeleted() {
+    unacked.clear();
+  }
+
+  // ---- ready messages
+
+  @Override
+  public boolean isReady(long position) {
+    return of(position) == State.READY;
+  }
+
+  /** Whether a requeue or a transaction has taken a message from its consumer, and not ended. */
+  public boolean mayReturn(long position) {
+    return unacked.isRequeuing(position) || unacked.isHeld(position);
+  }
+
+  @Override
+  public boolean awaitsFirstDelay(QueueMessages messages, long position) {
+    if (messages.value(Column.READY_AT, position) == 0 || messages.deliveryCount(position) > 0) {
+      return false;
+    }
+    // One that an operator is taking is not counted as delayed any more.
+    State state = of(messages, position);
+    return state != State.READY && state != State.UNACKED;
+  }
+
+  @Override
+  public boolean awaitsRetry(QueueMessages messages, long position) {
+    return of(position) == State.DELAYED && messages.deliveryCount(position) > 0;
+  }
+
+  @Override
+  public long readyCount() {
+    QueueMessages messages = source.stored();
+    return messages == null
+        ? 0
+        : messages.count() - unacked.notReady() - letterCount() - delayed.count();
+  }
+
+  @Override
+  public long readyBytes() {
+    QueueMessages messages = source.stored();
+    return messages == null
+        ? 0
+        : messages.payload() - unacked.bytes() - letterBytes() - delayed.bytes();
+  }
+
+  private LongPredicate heldBack(QueueMessages messages) {
+    return position -> of(messages, position) != State.READY;
+  }
+
+  @Override
+  public long firstReady(QueueMessages messages) {
+    return ready.first(messages, heldBack(messages));
+  }
+
+  @Override
+  public long oldestReady(QueueMessages messages) {
+    long first = ready.firstOfLowestPriority(messages, heldBack(messages));
+    long waiting = groups == null ? -1 : groups.firstWaiting(messages, false, heldBack(messages));
+    return waiting >= 0 && (first < 0 || waiting < first) ? waiting : first;
+  }
+
+  public boolean hasPriorities() {
+    return ready.hasPriorities();
+  }
+
+  /** As {@link ReadyMessages#firstAbove}. */
+  public long oldestReadyAbove(QueueMessages messages, long priority) {
+    return ready.firstAbove(messages, heldBack(messages), priority);
+  }
+
+  // ---- groups
+
+  private MessageGroups groups() {
+    if (groups == null) {
+      groups = new MessageGroups(source::mayBeUnacked);
+    }
+    return groups;
+  }
+
+  private void leaveGroup(long position) {
+    if (groups != null) {
+      groups.onReleased(position);
+    }
+  }
+
+  @Override
+  public long firstOfGroups(QueueMessages messages) {
+    return groups().first(messages, ready, heldBack(messages));
+  }
+
+  @Override
+  public @Nullable Consumer consumerOfGroup(QueueMessages messages, long position) {
+    return groups().consumer(messages, position);
+  }
+
+  @Override
+  public boolean anyGroupAwaitsHandover() {
+    return groups().awaitsHandover();
+  }
+
+  // ---- the other states
+
+  @Override
+  public long delayedCount() {
+    return delayed.count();
+  }
+
+  @Override
+  public long delayedBytes() {
+    return delayed.bytes();
+  }
+
+  /** As {@link DueMessages#next}. */
+  public long nextReleaseMs() {
+    return delayed.nextMs();
+  }
+
+  /** Whether {@link #release} has stopped at its limit. */
+  public boolean isReleasing() {
+    return delayed.isReleasing();
+  }
+
+  @Override
+  public long releasedUpToMs() {
+    return delayed.releasedUpToMs();
+  }
+
+  @Override
+  public long letterCount() {
+    return source.letterCount();
+  }
+
+  @Override
+  public long letterBytes() {
+    return source.letterBytes();
+  }
+
+  @Override
+  public int unackedCount() {
+    return unacked.count();
+  }
+
+  @Override
+  public void forEachUnacked(BiConsumer<Long, Unacked> action) {
+    unacked.forEach(action);
+  }
+
+  /** Who has which message. Only this class adds and removes messages there. */
+  public UnackedMessages unacked() {
+    return unacked;
+  }
+}

@@ -1,0 +1,66 @@
+package io.quorate.raftqueue.queue.leader.messages;
+
+import io.quorate.raftqueue.queue.leader.consumers.Consumer;
+import io.quorate.raftqueue.queue.leader.consumers.Unacked;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What features can read of the {@link MessageStates} of their queue. Bytes are those of bodies and
+ * properties.
+ */
+public interface MessageView {
+
+  boolean isReady(long position);
+
+  /** Whether a message was published with a delay, and has not become ready. */
+  boolean awaitsFirstDelay(QueueMessages messages, long position);
+
+  /** Whether a message was requeued, and its retry delay has not passed. */
+  boolean awaitsRetry(QueueMessages messages, long position);
+
+  long readyCount();
+
+  long readyBytes();
+
+  long delayedCount();
+
+  long delayedBytes();
+
+  /** A delay that ends by this time counts as passed. It can be after a clock that was set back. */
+  long releasedUpToMs();
+
+  long letterCount();
+
+  long letterBytes();
+
+  /** Messages that a consumer has, or a transaction of another shard. */
+  int unackedCount();
+
+  /** Passes the messages that a consumer has, with their positions. */
+  void forEachUnacked(BiConsumer<Long, Unacked> action);
+
+  /** The first ready message of the highest priority; -1 if there is none. */
+  long firstReady(QueueMessages messages);
+
+  /** The first ready message of the lowest priority, also if it waits for its group; or -1. */
+  long oldestReady(QueueMessages messages);
+
+  /** As {@link MessageGroups#first}. */
+  long firstOfGroups(QueueMessages messages);
+
+  /** As {@link MessageGroups#consumer}. */
+  @Nullable Consumer consumerOfGroup(QueueMessages messages, long position);
+
+  /** As {@link MessageGroups#awaitsHandover}. */
+  boolean anyGroupAwaitsHandover();
+
+  /** Empties a list of positions, and returns those of ready messages, each once. */
+  default List<Long> takeReady(List<Long> positions) {
+    List<Long> taken = positions.stream().distinct().filter(this::isReady).toList();
+    positions.clear();
+    return taken;
+  }
+}

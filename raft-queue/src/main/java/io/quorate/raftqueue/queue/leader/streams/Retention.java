@@ -1,0 +1,190 @@
+package io.quorate.raftqueue.queue.leader.streams;
+
+import io.quorate.log.v1.Operation;
+import io.quorate.log.v1.Retain;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.queue.leader.context.LeaderContext;
+import io.quorate.raftqueue.queue.leader.context.Timer;
+import io.quorate.raftqueue.queue.leader.turns.Act;
+import io.quorate.raftqueue.queue.leader.turns.Turn;
+import io.quorate.raftqueue.stream.Segment;
+import io.quorate.raftqueue.stream.StreamState;
+import io.quorate.raftqueue.stream.Surplus;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which segments of a stream are deleted. Segments are closed at an eighth of each limit,
+ * so a stream exceeds its limits by about that much. A larger segment from before a limit is
+ * shortened. It looks after an append, after a change of the settings, and when a segment is due: a
+ * stream without either lets its group sleep.
+ */
+public final class Retention {
+  private static final int PARTS = 8;
+
+  // Tiny limits must not cost a file and an entry for each record.
+  private static final long MIN_SEGMENT_BYTES = 4 << 10;
+  private static final long MIN_INTERVAL_MS = 1_000;
+
+  private final StreamLeader leader;
+  private final LeaderContext context;
+  private final SplitSearch search;
+
+  /** Whether a decision is in the log and not applied. */
+  private boolean isProposed;
+
+  /** When the next timer ends, in milliseconds since 1970. */
+  private long timerAtMs = Long.MAX_VALUE;
+
+  private Timer timer = Timer.NONE;
+
+  Retention(StreamLeader leader) {
+    this.leader = leader;
+    this.context = leader.context;
+    this.search = new SplitSearch(leader);
+  }
+
+  /** The stream is being created: its first segment has the right size too. */
+  void begin() {
+    long segmentBytes = segmentBytes(leader.settings());
+    if (segmentBytes != StreamState.SEGMENT_BYTES) {
+      propose(StreamCut.NONE, segmentBytes, false);
+    }
+  }
+
+  void check() {
+    StreamState stream = leader.stream();
+
+    if (stream == null || isProposed || !leader.admits(Act.MAINTAIN)) {
+      return;
+    }
+    long now = context.clusterTimeMs();
+    Turn turn = leader.beginTurn();
+    QueueSettings limits = turn.settings();
+    StreamCut cut = StreamCut.keepingAll(stream);
+    if (firstKept(stream, limits, now) > stream.firstOffset()
+        || search.restAfter(surplus(stream, limits, now)) != null) {
+      if (!turn.requireLease()) {
+        return;
+      }
+      cut = StreamCut.byLimits(stream, search, turn, now);
+    }
+    List<Segment> segments = stream.segments();
+
+    long untilClose =
+        stream.isLastOpen() && limits.maxAgeMs() != QueueSettings.UNLIMITED
+            ? segmentMs(limits) - age(segments.get(segments.size() - 1).firstTimeMs(), now)
+            : Long.MAX_VALUE;
+    if (cut.firstOffset() > stream.firstOffset()
+        || cut.rest() != null
+        || untilClose <= 0
+        || stream.segmentBytes() != segmentBytes(limits)) {
+      propose(cut, segmentBytes(limits), untilClose <= 0);
+      return;
+    }
+    Surplus surplus = surplus(stream, limits, now);
+    if (surplus != null) {
+      search.begin(surplus);
+    }
+    if (!segments.isEmpty() && limits.maxAgeMs() != QueueSettings.UNLIMITED) {
+      long untilDeletion = limits.maxAgeMs() - age(segments.get(0).lastTimeMs(), now);
+      long untilSurplus =
+          surplus == null ? untilOverdue(segments.get(0), limits, now) : Long.MAX_VALUE;
+      checkAfter(Math.min(untilClose, Math.min(untilDeletion, untilSurplus)), now);
+    }
+  }
+
+  /** Null unless the stream exceeds a limit by more than a segment of the present size explains. */
+  static @Nullable Surplus surplus(StreamState stream, QueueSettings limits, long now) {
+    Segment first = stream.firstClosed();
+    long bytes = stream.bytes() - limits.maxBytes();
+    boolean hasMaxAge = limits.maxAgeMs() != QueueSettings.UNLIMITED;
+    return first != null
+            && (bytes > segmentBytes(limits)
+                || (hasMaxAge && untilOverdue(first, limits, now) <= 0))
+        ? new Surplus(first, bytes, hasMaxAge ? now - limits.maxAgeMs() : Long.MIN_VALUE)
+        : null;
+  }
+
+  /** By then a segment would be deleted if it had been closed under these limits. */
+  private static long untilOverdue(Segment segment, QueueSettings limits, long now) {
+    long untilTooOld = limits.maxAgeMs() - age(segment.firstTimeMs(), now);
+    return untilTooOld + Math.min(segmentMs(limits), Long.MAX_VALUE - limits.maxAgeMs());
+  }
+
+  private static long segmentMs(QueueSettings limits) {
+    return Math.max(MIN_INTERVAL_MS, limits.maxAgeMs() / PARTS);
+  }
+
+  /** Whether {@link #check} would decide something, now or when a timer ends. */
+  public static boolean hasWork(StreamState stream, QueueSettings limits) {
+    return stream.segmentBytes() != segmentBytes(limits)
+        || (limits.maxAgeMs() != QueueSettings.UNLIMITED && !stream.segments().isEmpty())
+        || surplus(stream, limits, 0) != null
+        || firstKept(stream, limits, 0) > stream.firstOffset();
+  }
+
+  boolean isBusy() {
+    return isProposed || search.isSearching();
+  }
+
+  /** A segment goes when all its records are too old, or when the later ones fill the stream. */
+  static long firstKept(StreamState stream, QueueSettings limits, long now) {
+    long first = stream.firstOffset();
+    long laterBytes = stream.bytes();
+    for (Segment segment : stream.segments()) {
+      laterBytes -= segment.bytes();
+      if (laterBytes < Math.max(1, limits.maxBytes())
+          && age(segment.lastTimeMs(), now) < limits.maxAgeMs()) {
+        break;
+      }
+      first = segment.nextOffset();
+    }
+    return first;
+  }
+
+  private static long age(long timeMs, long now) {
+    return Math.max(0, now - timeMs);
+  }
+
+  private static long segmentBytes(QueueSettings limits) {
+    return Math.max(
+        MIN_SEGMENT_BYTES, Math.min(StreamState.SEGMENT_BYTES, limits.maxBytes() / PARTS));
+  }
+
+  private void propose(StreamCut cut, long segmentBytes, boolean close) {
+    Retain.Builder retain =
+        Retain.newBuilder()
+            .setFirstOffset(cut.firstOffset())
+            .setSegmentBytes(segmentBytes)
+            .setClose(close);
+    Segment rest = cut.rest();
+    if (rest != null) {
+      retain.setRest(rest.toRecord());
+    }
+    isProposed = true;
+    context.append(Operation.newBuilder().setRetain(retain.setQueueId(leader.id())));
+  }
+
+  private void checkAfter(long wantedMs, long now) {
+    long delayMs = Math.max(MIN_INTERVAL_MS, Math.min(Timer.MAX_DELAY_MS, wantedMs));
+    long atMs = now + delayMs;
+    if (atMs >= timerAtMs) {
+      return;
+    }
+    timerAtMs = atMs;
+    timer.cancel();
+    timer =
+        leader.schedule(
+            () -> {
+              timerAtMs = Long.MAX_VALUE;
+              check();
+            },
+            delayMs);
+  }
+
+  /** Also after a trim: then a decision may be proposed twice, which does no harm. */
+  void onRetained() {
+    isProposed = false;
+  }
+}
