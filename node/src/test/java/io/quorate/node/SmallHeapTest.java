@@ -60,6 +60,9 @@ class SmallHeapTest {
                 Integer.toString(AMQP_PORT),
                 "--api-port",
                 Integer.toString(API_PORT),
+                // Eight imports wait for each other, which takes as long as the machine needs.
+                "--admin-request-timeout",
+                "100s",
                 "--admin-port",
                 "0",
                 "--http-port",
