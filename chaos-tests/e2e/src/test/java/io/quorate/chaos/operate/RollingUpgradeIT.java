@@ -31,6 +31,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -58,6 +60,7 @@ class RollingUpgradeIT {
   /** The queues that have one message, which is their own name. */
   private final Set<String> declared = new LinkedHashSet<>();
 
+  private @Nullable Qos2Load qos2;
   private final AtomicBoolean published = new AtomicBoolean();
   private final Set<Integer> received = ConcurrentHashMap.newKeySet();
 
@@ -71,8 +74,9 @@ class RollingUpgradeIT {
       declareAfterRefusals("before", 1);
       CompletableFuture<Integer> publisher = CompletableFuture.supplyAsync(this::publish);
       CompletableFuture<Void> consumer = CompletableFuture.runAsync(() -> consume(publisher));
-
       awaitHealthAtEachNode();
+      qos2 = new Qos2Load(IntStream.rangeClosed(1, NODES).mapToObj(cluster::amqpPort).toList());
+
       change(next, 1, 2);
       declareAfterRefusals("at the new release", 1);
       declareAfterRefusals("at the old release", 3);
@@ -106,6 +110,14 @@ class RollingUpgradeIT {
       assertThat(count).isPositive();
       assertThat(received).containsAll(IntStream.range(0, count).boxed().toList());
       assertEachQueueHasItsMessage();
+      qos2.assertExactlyOnce();
+    }
+  }
+
+  @AfterEach
+  void stopLoad() {
+    if (qos2 != null) {
+      qos2.close();
     }
   }
 
