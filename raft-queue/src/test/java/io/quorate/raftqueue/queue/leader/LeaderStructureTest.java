@@ -37,7 +37,9 @@ import io.quorate.raftqueue.queue.leader.turns.Turn;
 import java.util.Set;
 
 /** What the packages of the leader cannot express. */
-@AnalyzeClasses(packagesOf = FifoLeader.class, importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(
+    packages = "io.quorate.raftqueue.queue.leader",
+    importOptions = ImportOption.DoNotIncludeTests.class)
 class LeaderStructureTest {
 
   private static final Set<String> TRANSITIONS =
