@@ -87,7 +87,7 @@ final class EntryApplier {
         QueueState queue = state.reach(operation.getDeliveryWatermark().getQueueId());
         if (queue != null) {
           queue.raiseDeliveryWatermark(operation.getDeliveryWatermark().getPosition());
-          listener.of(queue).onWatermarkRaised(queue);
+          listener.of(queue).onDeliverableChanged(queue);
         }
       }
       case SET_HAD_CONSUMER -> {
@@ -102,7 +102,7 @@ final class EntryApplier {
           return Outcome.UNROUTED;
         }
         queue.setPaused(operation.getSetPaused().getPaused());
-        listener.of(queue).onWatermarkRaised(queue);
+        listener.of(queue).onDeliverableChanged(queue);
       }
       case CREATE_QUEUE -> {
         CreateQueue create = operation.getCreateQueue();

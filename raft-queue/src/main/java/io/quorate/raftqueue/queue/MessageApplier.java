@@ -226,7 +226,7 @@ final class MessageApplier {
       do {
         unfinished.replaceFirst(cancel(queue, unfinished.first(), next.getLimit()));
       } while (!unfinished.isEmpty() && cancelledInEntry < next.getLimit());
-      listener.of(queue).onWatermarkRaised(queue);
+      listener.of(queue).onDeliverableChanged(queue);
     }
   }
 

@@ -50,12 +50,12 @@ public interface QueueListener {
   /** A purge has removed so many messages. */
   default void onPurged(QueueState queue, long messages) {}
 
-  /** What the queue may deliver has changed: also by a pause, or a continued cancellation. */
-  default void onWatermarkRaised(QueueState queue) {}
+  /** The watermark, a pause or a continued cancellation has changed what the queue may deliver. */
+  default void onDeliverableChanged(QueueState queue) {}
 
   /** A stream has taken records. Its segments have them when the entry ends. */
   default void onAppended(QueueState queue, int records, long bytes) {}
 
   /** A {@code Retain} was applied to a stream. */
-  default void onRetained(QueueState queue) {}
+  default void onCutApplied(QueueState queue) {}
 }

@@ -165,7 +165,7 @@ final class StreamApplier {
       long before = stream.firstOffset();
       stream.retain(retain);
       state.countStreamRecords(id, Item.RETENTION, stream.firstOffset() - before);
-      listener.of(queue).onRetained(queue);
+      listener.of(queue).onCutApplied(queue);
     }
   }
 

@@ -124,8 +124,8 @@ final class GuardedListener implements ApplyListener, QueueListener {
   }
 
   @Override
-  public void onWatermarkRaised(QueueState queue) {
-    guard(() -> leader.of(queue).onWatermarkRaised(queue));
+  public void onDeliverableChanged(QueueState queue) {
+    guard(() -> leader.of(queue).onDeliverableChanged(queue));
   }
 
   @Override
@@ -134,8 +134,8 @@ final class GuardedListener implements ApplyListener, QueueListener {
   }
 
   @Override
-  public void onRetained(QueueState queue) {
-    guard(() -> leader.of(queue).onRetained(queue));
+  public void onCutApplied(QueueState queue) {
+    guard(() -> leader.of(queue).onCutApplied(queue));
   }
 
   @Override

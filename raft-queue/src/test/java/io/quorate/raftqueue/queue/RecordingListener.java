@@ -104,7 +104,7 @@ final class RecordingListener implements ApplyListener, QueueListener {
   }
 
   @Override
-  public void onWatermarkRaised(QueueState queue) {
+  public void onDeliverableChanged(QueueState queue) {
     calls++;
   }
 

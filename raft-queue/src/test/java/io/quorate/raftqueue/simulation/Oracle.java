@@ -395,7 +395,7 @@ final class Oracle implements ApplyListener, QueueListener {
   }
 
   @Override
-  public void onWatermarkRaised(QueueState queue) {
+  public void onDeliverableChanged(QueueState queue) {
     sim.operator().onApplied(queue, index);
     sim.log(
         "q" + queue.id(),

@@ -36,6 +36,13 @@ final class Decisions {
 
   private static final Logger LOG = LoggerFactory.getLogger(Decisions.class);
 
+  /** What has become of an operation. One that waits must be decided again. */
+  enum Outcome {
+    DONE,
+    AWAITS_CATALOG,
+    AWAITS_TWIN
+  }
+
   /** How much an operation depends on the catalog's lease. */
   private enum Need {
     NONE,
@@ -86,35 +93,34 @@ final class Decisions {
   }
 
   /**
-   * Appends an operation; false if it has to wait for this node's catalog, or for a twin.
+   * Appends an operation, unless it has to wait.
    *
    * @param mayDeliver whether the burst ends, so that a queue can have its turn first
    */
-  boolean decide(FrontendSession frontend, Operation operation, boolean mayDeliver) {
-    frontend.awaitsTwin = false;
+  Outcome decide(FrontendSession frontend, Operation operation, boolean mayDeliver) {
     if (operation.getSequence() != frontend.lastReceived + 1) {
-      return true; // received before
+      return Outcome.DONE; // received before
     }
     FailedDecisions failures = context.failedDecisions();
     if (!failures.isEmpty()
         && failures.isRefused(Attempt.of(frontend.session(), operation), context.nanoTime())) {
       frontend.resent.remove(operation.getSequence());
       append(frontend, refusal(operation));
-      return true;
+      return Outcome.DONE;
     }
     try {
       return decideNext(frontend, moves.withoutAbsentQueues(operation), mayDeliver);
     } catch (RuntimeException e) {
       failures.add(Attempt.of(frontend.session(), operation), e, context);
-      return true; // the frontend sends it to the next leadership
+      return Outcome.DONE; // the frontend sends it to the next leadership
     }
   }
 
-  private boolean decideNext(FrontendSession frontend, Operation operation, boolean mayDeliver) {
+  private Outcome decideNext(FrontendSession frontend, Operation operation, boolean mayDeliver) {
     if (operation.getMovedQueueIdsCount() > 0 && !operation.hasEnqueue()) {
       frontend.resent.remove(operation.getSequence());
       append(frontend, operation);
-      return true;
+      return Outcome.DONE;
     }
     // First, since another thread can add the definition whose arguments judge a message.
     if (operation.hasEnqueue()
@@ -123,7 +129,7 @@ final class Decisions {
             && !(knowsQueues(Operations.parts(operation))
                 && operation.getHold().getReservedQueueIdsList().stream()
                     .allMatch(this::createIfMissing))) {
-      return false;
+      return Outcome.AWAITS_CATALOG;
     }
     Need need = needOf(operation);
     boolean hasLease = need != Need.NONE && definitions.isCurrent();
@@ -132,13 +138,12 @@ final class Decisions {
     }
     if (!hasLease
         && (need == Need.REQUIRED || (need == Need.WANTED && !queues.catalog.isOverdue()))) {
-      return false;
+      return Outcome.AWAITS_CATALOG;
     }
     boolean cannotWait = frontend.twinWaits >= MAX_TWIN_WAITS;
     if (hasLease && !cannotWait && awaitsTwin(frontend, operation, mayDeliver)) {
-      frontend.awaitsTwin = true;
       context.requestFlush(); // the operations before it may be delayed acks
-      return false;
+      return Outcome.AWAITS_TWIN;
     }
     Operation decided = operation;
     switch (operation.getKindCase()) {
@@ -152,13 +157,13 @@ final class Decisions {
       }
       case ACK, REQUEUE -> {
         if (!queues.knows(Operations.released(operation).getQueueId())) {
-          return false;
+          return Outcome.AWAITS_CATALOG;
         }
         decided = decideRelease(frontend, operation, meant(frontend, operation), hasLease);
       }
       case APPEND, STORE_OFFSET, RETAIN -> {
         if (!createIfMissing(Operations.streamId(operation))) {
-          return false;
+          return Outcome.AWAITS_CATALOG;
         }
         if (operation.hasAppend()
             && (context.state().quarantines().has(Operations.streamId(operation))
@@ -168,7 +173,7 @@ final class Decisions {
       }
       case SET_PAUSED -> {
         if (!createIfMissing(operation.getSetPaused().getQueueId())) {
-          return false;
+          return Outcome.AWAITS_CATALOG;
         }
       }
       case TRANSACTION, HOLD -> {
@@ -185,7 +190,8 @@ final class Decisions {
       }
       case MOVE_PART -> {
         if (operation.getMovePart().getQueueId() > definitions.lastQueueId()) {
-          return false; // without its settings the queue would lose its dead letters
+          // Without its settings, the queue would lose its dead letters.
+          return Outcome.AWAITS_CATALOG;
         }
       }
       case CANCEL_TRANSACTION ->
@@ -201,7 +207,7 @@ final class Decisions {
     if (isAwaited) {
       context.requestFlush(); // it applies only to what was appended before
     }
-    return true;
+    return Outcome.DONE;
   }
 
   /**

@@ -120,7 +120,7 @@ public final class ShardLeader implements ApplyListener {
       decisions.forgetRefused(frontend, work.getAnsweredSequence());
     }
     for (Operation operation : work.getOperationsList()) {
-      if (!frontend.blocked.isEmpty() || !decisions.decide(frontend, operation, false)) {
+      if (!frontend.blocked.isEmpty() || mustWait(frontend, operation, false)) {
         frontend.blocked.add(operation);
       }
     }
@@ -139,6 +139,13 @@ public final class ShardLeader implements ApplyListener {
     // They run at the end of the burst. A delivery that one of them causes has to be sent before
     // its frontend can detach, or it would come back flagged without having been sent.
     frontend.requests.addAll(work.getRequestsList());
+  }
+
+  /** Decides the next operation of a frontend, and notes whether a twin holds it back. */
+  private boolean mustWait(FrontendSession frontend, Operation operation, boolean mayDeliver) {
+    Decisions.Outcome outcome = decisions.decide(frontend, operation, mayDeliver);
+    frontend.awaitsTwin = outcome == Decisions.Outcome.AWAITS_TWIN;
+    return outcome != Decisions.Outcome.DONE;
   }
 
   /** Whether a request may wait for delayed acks. A declaration usually leaves them behind. */
@@ -186,7 +193,7 @@ public final class ShardLeader implements ApplyListener {
   private void decideBlocked(FrontendSession frontend, boolean mayDeliver) {
     while (!frontend.blocked.isEmpty()) {
       boolean hasAwaitedTwin = frontend.awaitsTwin;
-      if (!decisions.decide(frontend, frontend.blocked.peek(), mayDeliver)) {
+      if (mustWait(frontend, frontend.blocked.peek(), mayDeliver)) {
         return;
       }
       frontend.blocked.remove();

@@ -568,7 +568,7 @@ public final class FifoLeader extends ScheduledQueue
   }
 
   @Override
-  public void onWatermarkRaised(QueueState state) {
+  public void onDeliverableChanged(QueueState state) {
     isPaused = state.isPaused();
     touch();
   }

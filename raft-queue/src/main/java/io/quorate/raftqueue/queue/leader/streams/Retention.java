@@ -183,8 +183,11 @@ public final class Retention {
             delayMs);
   }
 
-  /** Also after a trim: then a decision may be proposed twice, which does no harm. */
-  void onRetained() {
+  /**
+   * A cut of the stream was applied, so the next one may be proposed. An operator's trim also ends
+   * the wait. The same cut may then be proposed twice, which changes nothing.
+   */
+  void onCutApplied() {
     isProposed = false;
   }
 }

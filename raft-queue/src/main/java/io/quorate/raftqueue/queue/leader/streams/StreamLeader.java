@@ -263,8 +263,8 @@ public final class StreamLeader extends ScheduledQueue
   }
 
   @Override
-  public void onRetained(QueueState state) {
-    retention.onRetained();
+  public void onCutApplied(QueueState state) {
+    retention.onCutApplied();
     context.announceCommit();
     touch();
   }
