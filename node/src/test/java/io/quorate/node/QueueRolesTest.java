@@ -144,19 +144,19 @@ class QueueRolesTest {
         new Surface(
             Rule.HAS_POLICIES, "HTTP", true, queue -> policyOf(queue).contains("max-length")),
         new Surface(Rule.IS_OPEN_BY_NAME, "AMQP", true, QueueRolesTest::isRoutedByName),
-        new Surface(Rule.IS_BOUND, "AMQP", false, QueueRolesTest::binds),
+        new Surface(Rule.MAY_BE_BOUND, "AMQP", false, QueueRolesTest::binds),
         new Surface(
-            Rule.IS_BOUND,
+            Rule.MAY_BE_BOUND,
             "HTTP",
             false,
             queue -> succeeds("POST", "bindings/%2F/e/amq.direct/q/" + escaped(queue), "{}")),
         new Surface(
-            Rule.IS_BOUND,
+            Rule.MAY_BE_BOUND,
             "gRPC",
             false,
             queue -> runs("binding add amq.fanout " + queue + " key")),
         new Surface(
-            Rule.IS_FILLED,
+            Rule.MAY_BE_FILLED,
             "HTTP",
             false,
             queue ->
@@ -165,16 +165,19 @@ class QueueRolesTest {
                     OWN + "spare/messages/move",
                     "{'all':true,'to':'%s'}".formatted(queue))),
         new Surface(
-            Rule.IS_FILLED, "gRPC", false, queue -> runs("message move spare " + queue + " --all")),
+            Rule.MAY_BE_FILLED,
+            "gRPC",
+            false,
+            queue -> runs("message move spare " + queue + " --all")),
         new Surface(
-            Rule.IS_REPAIRED,
+            Rule.MAY_BE_REPAIRED,
             "HTTP",
             false,
             queue ->
                 succeeds(
                     "POST", OWN + escaped(queue) + "/messages/delete", "{'all':true,'plan':true}")),
         new Surface(
-            Rule.IS_REPAIRED,
+            Rule.MAY_BE_REPAIRED,
             "gRPC",
             false,
             queue -> runs("message delete " + queue + " --all --plan")));

@@ -242,7 +242,7 @@ public final class BridgeOperations {
           Reason.PRECONDITION_FAILED,
           "'%s' is a stream, which keeps its messages; use 'quorate stream replay'"
               .formatted(from));
-    } else if (!source.has(QueueRole.Rule.IS_REPAIRED)) {
+    } else if (!source.has(QueueRole.Rule.MAY_BE_REPAIRED)) {
       throw new RefusedException(
           Reason.PRECONDITION_FAILED,
           "the broker keeps its own state in queue '%s'".formatted(from));

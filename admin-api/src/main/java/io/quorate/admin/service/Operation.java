@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * What an administrative call is: who may make it, whether it needs a current catalog, what it
  * costs, and which fields of its request are secret. Each route of HTTP names its operation, and
- * each method of gRPC has the name of its operation.
+ * each method of gRPC has the name of its operation. A call with the node's operator key needs no
+ * catalog.
  */
 public enum Operation {
   // The cluster and its nodes.

@@ -102,7 +102,8 @@ public record QueueRepairs(Services services, UserDefinition user, String vhost,
                   queue.queueType().givesMessagesUp(),
                   "expected a queue, got a stream: " + ofStream);
               require(
-                  queue.has(QueueRole.Rule.IS_REPAIRED), "the broker keeps its own state in it");
+                  queue.has(QueueRole.Rule.MAY_BE_REPAIRED),
+                  "the broker keeps its own state in it");
               return ExclusiveAccess.require(queue, null);
             });
   }

@@ -116,7 +116,7 @@ public final class Mover implements Work {
       CurrentCatalog current, QueueDefinition source) {
     sender = end.sender(current);
     sender.access().readQueue(source.name());
-    if (!source.queueType().givesMessagesUp() || !source.has(QueueRole.Rule.IS_REPAIRED)) {
+    if (!source.queueType().givesMessagesUp() || !source.has(QueueRole.Rule.MAY_BE_REPAIRED)) {
       throw new RefusedException(
           Reason.COMMAND_INVALID, "the messages of '%s' cannot be moved".formatted(source.name()));
     }

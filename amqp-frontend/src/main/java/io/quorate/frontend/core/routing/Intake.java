@@ -151,7 +151,7 @@ public final class Intake {
           Reason.ACCESS_REFUSED, "only the broker fills queue '%s'".formatted(name));
     } else if (!purpose.has(Rule.FILLS_QUEUE)) {
       return queue;
-    } else if (!queue.has(QueueRole.Rule.IS_FILLED)) {
+    } else if (!queue.has(QueueRole.Rule.MAY_BE_FILLED)) {
       throw new RefusedException(
           Reason.PRECONDITION_FAILED, "only the broker fills queue '%s'".formatted(name));
     }
@@ -183,7 +183,7 @@ public final class Intake {
             .clearFailures()
             .setHasPublishedDeaths(hasDeaths)
             .setIsMovedLetter(
-                hasDeaths && purpose.has(Rule.IS_MOVED) && DeathOrigin.isTrusted(stored))
+                hasDeaths && purpose.has(Rule.MAY_BE_MOVED) && DeathOrigin.isTrusted(stored))
             .build();
     PublishOptions options =
         new PublishOptions(
@@ -262,7 +262,7 @@ public final class Intake {
             againstDuplicates(options),
             queues,
             purpose.has(Rule.FILLS_QUEUE),
-            isMoved || purpose.has(Rule.IS_MOVED)));
+            isMoved || purpose.has(Rule.MAY_BE_MOVED)));
   }
 
   private PublishOptions againstDuplicates(PublishOptions options) {

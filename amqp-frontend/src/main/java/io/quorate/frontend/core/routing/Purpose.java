@@ -19,13 +19,13 @@ public enum Purpose {
    * A message is published anew in place of a stored one: by move-messages, or out of a transit
    * queue.
    */
-  RESEND(Rule.IS_COUNTED, Rule.FILLS_QUEUE, Rule.IS_MOVED),
+  RESEND(Rule.IS_COUNTED, Rule.FILLS_QUEUE, Rule.MAY_BE_MOVED),
   /** An operator moves or retries a message as it is stored. */
-  MOVE(Rule.FILLS_QUEUE, Rule.IS_MOVED),
+  MOVE(Rule.FILLS_QUEUE, Rule.MAY_BE_MOVED),
   /** An operator copies a message of a stream. */
   REPLAY(Rule.FILLS_QUEUE),
   /** A message enters a transit queue, on its way out of a cluster that may need the room. */
-  TRANSIT(Rule.IS_MOVED, Rule.IGNORES_ALARMS),
+  TRANSIT(Rule.MAY_BE_MOVED, Rule.IGNORES_ALARMS),
   /** The broker reports an event. Clients that only connect must not fill the last of a disk. */
   EVENT,
   /** The broker reports an alarm. */
@@ -54,7 +54,7 @@ public enum Purpose {
     /** It reaches no internal queue of MQTT by name, where it would forge a will or the like. */
     SPARES_MQTT,
     /** It leaves another queue of its virtual host in the same commit, and needs no quota. */
-    IS_MOVED,
+    MAY_BE_MOVED,
     /** It is delivered before the messages that clients have published to the queue. */
     GOES_AHEAD,
     /** A memory or disk alarm does not hold it back. */

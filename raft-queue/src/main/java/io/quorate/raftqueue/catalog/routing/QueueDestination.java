@@ -54,7 +54,7 @@ public final class QueueDestination implements Destination {
    */
   @Override
   public Routes routes() {
-    return role.has(QueueRole.Rule.IS_BOUND) ? routes : NOWHERE;
+    return role.has(QueueRole.Rule.MAY_BE_BOUND) ? routes : NOWHERE;
   }
 
   @Override

@@ -341,7 +341,7 @@ public final class VhostOperations {
 
   /** No exchange would route a message by such a binding. */
   private static QueueDefinition requireBindable(QueueDefinition queue) {
-    if (!queue.has(QueueRole.Rule.IS_BOUND)) {
+    if (!queue.has(QueueRole.Rule.MAY_BE_BOUND)) {
       throw new RefusedException(
           Reason.PRECONDITION_FAILED, "only the broker fills queue '%s'".formatted(queue.name()));
     }

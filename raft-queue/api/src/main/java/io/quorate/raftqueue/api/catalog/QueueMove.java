@@ -39,7 +39,7 @@ public record QueueMove(
     if (queue.isStream()) {
       return "it is a stream, whose segments are not in the log of its shard";
     }
-    if (!queue.has(QueueRole.Rule.IS_MOVED)) {
+    if (!queue.has(QueueRole.Rule.MAY_BE_MOVED)) {
       return queue.role() == QueueRole.TRANSIT
           ? "it is the transit queue of a bridge, and stays beside its source"
           : "the broker keeps its own state in it";

@@ -3,14 +3,14 @@ package io.quorate.raftqueue.api.catalog;
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.EXPIRES_BY_POLICY;
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.HAS_DEFAULT_TIMEOUT;
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.HAS_POLICIES;
-import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.IS_BOUND;
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.IS_COUNTED;
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.IS_EXPORTED;
-import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.IS_FILLED;
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.IS_MIGRATED;
-import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.IS_MOVED;
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.IS_OPEN_BY_NAME;
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.LEAVES_REMNANT;
+import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.MAY_BE_BOUND;
+import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.MAY_BE_FILLED;
+import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.MAY_BE_MOVED;
 
 import java.util.Collections;
 import java.util.EnumSet;
@@ -32,15 +32,15 @@ public enum QueueRole {
   /** It is the queue of a shared MQTT subscription. */
   MQTT_SHARED(Rights.OWN, allBut(HAS_DEFAULT_TIMEOUT)),
   /** It has the retained MQTT messages of its virtual host. */
-  RETAINED(Rights.MQTT_TOPICS, EnumSet.of(IS_COUNTED, IS_BOUND)),
+  RETAINED(Rights.MQTT_TOPICS, EnumSet.of(IS_COUNTED, MAY_BE_BOUND)),
   /** It has the will of an MQTT client, which it publishes as a dead letter. */
-  WILL(Rights.MQTT_TOPICS, EnumSet.of(IS_COUNTED, IS_BOUND)),
+  WILL(Rights.MQTT_TOPICS, EnumSet.of(IS_COUNTED, MAY_BE_BOUND)),
   /** It has the QoS 2 packet ids of an MQTT session. */
-  PACKET_IDS(Rights.OWN, EnumSet.of(IS_COUNTED, IS_BOUND)),
+  PACKET_IDS(Rights.OWN, EnumSet.of(IS_COUNTED, MAY_BE_BOUND)),
   /** It is empty, and an MQTT connection holds its client id by owning it. */
-  CLAIM(Rights.OWN, EnumSet.of(IS_BOUND)),
+  CLAIM(Rights.OWN, EnumSet.of(MAY_BE_BOUND)),
   /** It has the direct replies to one channel. */
-  DIRECT_REPLIES(Rights.OWN, EnumSet.of(IS_COUNTED, IS_BOUND, IS_OPEN_BY_NAME)),
+  DIRECT_REPLIES(Rights.OWN, EnumSet.of(IS_COUNTED, MAY_BE_BOUND, IS_OPEN_BY_NAME)),
   /** It is a {@link TransitQueue}. */
   TRANSIT(
       Rights.SOURCE,
@@ -48,14 +48,14 @@ public enum QueueRole {
           IS_MIGRATED,
           HAS_POLICIES,
           EXPIRES_BY_POLICY,
-          IS_BOUND,
-          IS_FILLED,
-          IS_MOVED,
+          MAY_BE_BOUND,
+          MAY_BE_FILLED,
+          MAY_BE_MOVED,
           LEAVES_REMNANT)),
   /** It ends a transit queue, and must last until the messages of that queue have returned. */
   END_MARKER(Rights.OWN, allBut(EXPIRES_BY_POLICY)),
   /** It is the {@link Remnant} of a deleted queue. */
-  REMNANT(Rights.SOURCE, allBut(IS_EXPORTED, IS_MIGRATED, IS_BOUND, IS_FILLED));
+  REMNANT(Rights.SOURCE, allBut(IS_EXPORTED, IS_MIGRATED, MAY_BE_BOUND, MAY_BE_FILLED));
 
   /** What a role may allow. The manual calls the queues that are not listed internal. */
   public enum Rule {
@@ -84,13 +84,13 @@ public enum QueueRole {
      */
     IS_OPEN_BY_NAME,
     /** The queue can be bound, and gets messages through its bindings. */
-    IS_BOUND,
+    MAY_BE_BOUND,
     /** A repair or a replay can put messages into the queue. */
-    IS_FILLED,
+    MAY_BE_FILLED,
     /** A repair can take messages out of the queue. */
-    IS_REPAIRED,
+    MAY_BE_REPAIRED,
     /** The queue can move to another shard. */
-    IS_MOVED,
+    MAY_BE_MOVED,
     /**
      * The queue's dead letters outlast its deletion. The broker deletes its own queues to take
      * their letters back, such as a will.

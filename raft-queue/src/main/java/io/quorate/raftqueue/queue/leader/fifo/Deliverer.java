@@ -230,8 +230,9 @@ public final class Deliverer {
         return false;
       }
       if (!mayDeliver(state, position, consumer.autoAck(), turn)) {
-        if (consumer
-            .autoAck()) { // rare messages wait each time, and would skip every other consumer
+        // A consumer without acks keeps its turn while the lease is fetched. If messages are rare,
+        // each of them waits for the lease, and every other consumer would be skipped.
+        if (consumer.autoAck()) {
           queue.consumers().keepTurn(consumer);
         }
         return false;

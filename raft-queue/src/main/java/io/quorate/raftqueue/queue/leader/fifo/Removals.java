@@ -121,7 +121,8 @@ public final class Removals {
                       .setCause(DeliveredMessages.Cause.NO_ACK))
               .build();
     }
-    // Its transaction may be held here, and then not commit.
+    // The ack can belong to a transaction that fails later. Its messages then return to the queue,
+    // so the ack must say whether that counts against the delivery limit.
     Operation ack = client.ack();
     boolean isUncounted = queue.releases().isUncounted(ack.getAck(), positions);
     if (keeping != null) {

@@ -20,13 +20,13 @@ import java.util.stream.Stream;
 public enum Act {
   /** A client's message enters the queue. A closed queue leaves that decision to the apply step. */
   PUBLISH(Set.of(), Set.of(SET_ASIDE, REMNANT)),
-  /** A transaction relies on the queue to take a message, which would else leave for nowhere. */
+  /** A transaction reserves the queue as a target, so that a message which it moves is not lost. */
   RESERVE(Set.of(), Set.of(CLOSED, CLOSING)),
   /** The queue has a turn, in which it delivers and drops messages. */
   DELIVER(
       Set.of(HALTED, PURGING, WITHDRAWING, AWAITING_WITHDRAWAL, SET_ASIDE, CLOSING),
       Set.of(REMNANT)),
-  /** A message is compared with a twin that the log may be about to remove. */
+  /** A new message is compared with its twin, which is a stored message with the same key. */
   COMPARE(Set.of(PURGING, WITHDRAWING), Set.of()),
   /** An operator takes single messages out of the queue. */
   WITHDRAW(Set.of(), Set.of(HALTED, PURGING, SET_ASIDE)),
@@ -47,7 +47,8 @@ public enum Act {
   /** A new leader takes over the consumers of the queue, with their messages. */
   HAND_OVER(Set.of(), Set.of(SET_ASIDE)),
   /**
-   * The broker works on the queue by itself: it forwards, cuts, or deletes it without consumers.
+   * The broker works on the queue by itself: it forwards dead letters, cuts a stream, or deletes an
+   * auto-delete queue.
    */
   MAINTAIN(Set.of(), Set.of(SET_ASIDE)),
   /** The queue is deleted because it was not used for its time. */
