@@ -79,12 +79,11 @@ public final class Reference {
       out.append("\n## ").append(area.title()).append("\n\n");
       out.append("| Setting | Default | Value | Description |\n|---|---|---|---|\n");
       for (Setting<?> setting : area.settings()) {
-        String shown = setting.defaultText().isEmpty() ? "" : "`" + setting.defaultText() + "`";
         out.append(
             "| `%s` | %s | %s | %s |\n"
                 .formatted(
                     setting.name(),
-                    shown,
+                    asCode(setting.defaultText()),
                     withoutFormat(setting.type().description()).replace("|", "\\|"),
                     setting.documentation().replace("|", "\\|")));
       }
@@ -104,6 +103,14 @@ public final class Reference {
       out.append("| `%s` | `%s` |\n".formatted(row.former(), row.current()));
     }
     return out.toString();
+  }
+
+  /** A bar between backticks would end its cell of the table. */
+  private static String asCode(String text) {
+    if (text.contains("|")) {
+      return "<code>" + text.replace("|", "\\|") + "</code>";
+    }
+    return text.isEmpty() ? "" : "`" + text + "`";
   }
 
   /** The page explains the formats of numbers, sizes and times once, above its tables. */
