@@ -1,0 +1,128 @@
+# The site of the manual. The script "build" sets the two directories.
+site_name: Quorate
+docs_dir: !ENV MANUAL_PAGES
+site_dir: !ENV MANUAL_SITE
+use_directory_urls: false
+hooks: [links.py]
+
+theme:
+  name: material
+  font: false # The site loads nothing from another host.
+  features: [navigation.footer, navigation.top, content.code.copy, search.highlight]
+  palette:
+    - media: "(prefers-color-scheme: light)"
+      scheme: default
+    - media: "(prefers-color-scheme: dark)"
+      scheme: slate
+
+markdown_extensions:
+  - pymdownx.superfences
+  - toc:
+      permalink: true
+      # The pages are also read in the repository, so a title must get the same anchor as there.
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
+
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+
+nav:
+  - Guide:
+      - Start a cluster and send a message: README.md
+      - docs/guide/how-it-works.md
+      - docs/guide/guarantees.md
+      - docs/guide/differences.md
+      - docs/migration.md
+      - docs/production.md
+      - docs/guide/running.md
+  - Features:
+      - docs/queues.md
+      - docs/dead-letters.md
+      - docs/delays.md
+      - docs/priorities.md
+      - docs/policies.md
+      - docs/message-groups.md
+      - docs/transformations.md
+      - docs/streams.md
+      - docs/delivery-guarantees.md
+      - docs/deduplication.md
+      - docs/transactions.md
+      - docs/shovels.md
+      - docs/federation.md
+      - docs/webhooks.md
+      - What bridges have in common: docs/bridges.md
+  - Protocols:
+      - AMQP 0-9-1: docs/compatibility.md
+      - docs/amqp-1-0.md
+      - docs/mqtt.md
+      - docs/stomp.md
+  - Operations:
+      - docs/troubleshooting.md
+      - docs/install.md
+      - docs/sizing.md
+      - docs/security.md
+      - docs/logins.md
+      - Nodes, backups and recovery: docs/operations.md
+      - docs/failover.md
+      - docs/monitoring.md
+      - docs/console.md
+      - docs/admin.md
+      - docs/rabbitmqctl.md
+      - docs/repair.md
+      - docs/moving-queues.md
+  - Reference:
+      - docs/configuration.md
+      - docs/reference/commands.md
+      - docs/reference/arguments.md
+      - docs/http-api.md
+      - docs/reference/routes.md
+      - docs/metrics.md
+      - docs/limits.md
+      - docs/work-limits.md
+      - docs/limitations.md
+      - docs/glossary.md
+      - docs/benchmarks.md
+      - docs/results.md
+      - SECURITY.md
+  - Releases:
+      - CHANGELOG.md
+      - docs/upgrade-notes.md
+      - docs/upgrades/0.4.0.md
+      - docs/upgrades/0.3.0.md
+      - docs/upgrades/0.2.0.md
+      - docs/releases.md
+  - Design:
+      - ARCHITECTURE.md
+      - docs/design/queues.md
+      - docs/design/catalog.md
+      - docs/design/forwarding.md
+      - docs/design/storage.md
+      - docs/design/replication.md
+      - docs/design/elections.md
+      - docs/design/flow.md
+      - docs/design/work.md
+      - docs/design/membership.md
+      - docs/design/recovery.md
+      - docs/design/protocols.md
+      - docs/design/bridges.md
+      - docs/design/migration.md
+      - docs/design/administration.md
+      - docs/design/releases.md
+  - Contributing:
+      - CONTRIBUTING.md
+      - docs/contributing/glossary.md
+      - docs/contributing/packages.md
+      - docs/contributing/add-a-queue-feature.md
+      - docs/contributing/hot-path.md
+      - docs/contributing/failover.md
+      - docs/contributing/ratis.md
+      - docs/contributing/testing.md
+      - docs/contributing/chaos.md
+      - docs/contributing/everything.md
+      - docs/contributing/backlog.md
+      - docs/contributing/limits.md
+      - docs/contributing/model.md
+      - docs/contributing/benchmarking.md
+      - docs/contributing/releasing.md
