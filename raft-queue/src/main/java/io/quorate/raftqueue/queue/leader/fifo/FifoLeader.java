@@ -530,9 +530,10 @@ public final class FifoLeader extends ScheduledQueue
 
   private void onReturned(QueueMessages messages, long position, long readyAtMs) {
     boolean isByClient = states.unacked().isGivenBack(position);
-    if (states.onReturned(messages, position, readyAtMs)) {
+    MessageStates.State state = states.onReturned(messages, position, readyAtMs);
+    if (state == MessageStates.State.READY) {
       rules.onReady(messages, position, isByClient);
-    } else {
+    } else if (state == MessageStates.State.DELAYED) {
       rules.onRetryDelayed(messages, position);
     }
     touch();

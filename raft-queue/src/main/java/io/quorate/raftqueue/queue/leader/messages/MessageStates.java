@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *   withdraw   READY, DELAYED, LETTER            --> LEAVING
  *   reclaim    UNACKED                           --> READY
  *   release    DELAYED                           --> READY
- *   onEnqueued, onReturned                       --> READY, DELAYED
+ *   onEnqueued, onReturned                       --> READY, DELAYED, unless it is withdrawn
  *   onLetterReleased                             --> LETTER, GONE
  *   onDelayShortened                             --> READY, DELAYED
  *   onHeld                                       --> HELD
@@ -218,15 +218,21 @@ public final class MessageStates implements MessageView {
     ready.addPriority(messages.value(Column.PRIORITY, position), position);
   }
 
-  /** A message was requeued, or its withdrawal had no effect. Returns whether it is ready. */
-  public boolean onReturned(QueueMessages messages, long position, long readyAtMs) {
+  /**
+   * A message was requeued, or its withdrawal had no effect. Returns its state. It can have been
+   * reclaimed while its requeue was in the log, and withdrawn since.
+   */
+  public State onReturned(QueueMessages messages, long position, long readyAtMs) {
+    if (unacked.isWithdrawing(position)) {
+      return State.LEAVING;
+    }
     unacked.remove(position);
     if (delayed.delay(messages, position, readyAtMs)) {
-      ready.remove(position); // it may have been reclaimed while its requeue was in the log
-      return false;
+      ready.remove(position);
+      return State.DELAYED;
     }
     ready.add(messages, position);
-    return true;
+    return State.READY;
   }
 
   /** A letter is about to be removed, or its withdrawal had no effect. */
@@ -239,7 +245,7 @@ public final class MessageStates implements MessageView {
   /** Returns whether the message has become ready. */
   public boolean onDelayShortened(QueueMessages messages, long position, long formerMs) {
     return delayed.remove(messages, position, formerMs)
-        && onReturned(messages, position, messages.value(Column.READY_AT, position));
+        && onReturned(messages, position, messages.value(Column.READY_AT, position)) == State.READY;
   }
 
   public void onHeld(QueueMessages messages, long position) {

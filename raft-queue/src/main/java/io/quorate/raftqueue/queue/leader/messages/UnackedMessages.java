@@ -254,6 +254,10 @@ public final class UnackedMessages {
         && mark(messages.get(position), Mark.WITHDRAWING, isWithdrawing);
   }
 
+  boolean isWithdrawing(long position) {
+    return has(position, Mark.WITHDRAWING);
+  }
+
   /** See {@code Phase.WITHDRAWING}. */
   public boolean anyWithdrawing() {
     return marked[Mark.WITHDRAWING.ordinal()] > 0;

@@ -97,6 +97,19 @@ class MessageStatesTest implements MessageStates.Source {
   }
 
   @Test
+  void keepsAWithdrawalWhenAnEarlierRequeueIsApplied() {
+    long position = add(State.UNACKED);
+    states.reclaim(messages, position);
+    states.withdraw(messages, position);
+
+    states.onReturned(messages, position, 0);
+
+    assertThat(states.of(position)).isEqualTo(State.LEAVING);
+    assertThat(states.endWithdrawal(position)).isTrue();
+    assertThat(states.onReturned(messages, position, 0)).isEqualTo(State.READY);
+  }
+
+  @Test
   void releasesEachMessageOnceAtItsTimeWhileTheClockJumps() {
     Random random = new Random(1);
     Map<Long, Long> waiting = new HashMap<>();
