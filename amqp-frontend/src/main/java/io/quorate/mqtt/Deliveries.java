@@ -40,6 +40,7 @@ final class Deliveries {
   static final int MAX_IDS = 0x7fff;
 
   private static final Match WITHOUT_FILTER = new Match(1, false, List.of());
+  private static final Match AFTER_QOS_2 = new Match(2, false, List.of());
 
   private record Waiting(SessionConsumer consumer, Delivery delivery) {}
 
@@ -62,7 +63,10 @@ final class Deliveries {
   private final CopyCheck copyCheck;
   private boolean isHeld;
   private boolean isAskingBackend;
-  private long qos2UpTo;
+
+  /** It is negative until a subscription has given up QoS 2: see {@link #keepQos2}. */
+  private long qos2UpTo = -1;
+
   private @Nullable StaleIds staleIds;
   private int lastSharedId = MAX_IDS;
 
@@ -113,7 +117,8 @@ final class Deliveries {
 
   /**
    * Messages with QoS 2 up to a position are repeated with QoS 2, whatever the subscriptions are by
-   * then. With a lower QoS the client would get them twice, and never free their packet ids.
+   * then. With a lower QoS the client would get them twice, and never free their packet ids. For
+   * the same reason, a message that matches no filter keeps QoS 2 from now on.
    *
    * @return false if that was so already
    */
@@ -314,9 +319,10 @@ final class Deliveries {
     if (message.qos() > 0 && delivery.getRedelivered() && !isRouted(consumer.queue(), stored)) {
       return new Match(message.qos(), false, List.of()); // it has begun (specification 3.10.4)
     }
-    return MqttFormat.isForNewSubscription(stored) && !isBegunWithQos2(message, delivery)
-        ? null
-        : WITHOUT_FILTER;
+    if (MqttFormat.isForNewSubscription(stored) && !isBegunWithQos2(message, delivery)) {
+      return null;
+    }
+    return qos2UpTo < 0 ? WITHOUT_FILTER : AFTER_QOS_2;
   }
 
   /** For a topic that no filter matches, so that no subscription has had its right checked. */

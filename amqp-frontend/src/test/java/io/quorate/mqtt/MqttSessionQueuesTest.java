@@ -271,6 +271,34 @@ class MqttSessionQueuesTest {
     }
   }
 
+  /** With QoS 1 first and QoS 2 after a broken connection, the client would take it twice. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_message_that_waits_at_the_unsubscription_keeps_qos_2(boolean reconnects) throws Exception {
+    leaveSession(id);
+    try (RawMqttClient client = new RawMqttClient(broker.port(), true);
+        RawMqttClient next = new RawMqttClient(broker.port(), true)) {
+      client.send(receivingOne());
+      assertThat(client.next()).startsWith(RESUMED);
+      subscribe(client, id, 2);
+      publish(QOS_1, id);
+      int first = packetId(client.next());
+      publish(QOS_2, id);
+
+      client.send("a2 %02x 0002 00 %s".formatted(5 + id.length(), idInHex()));
+      assertThat(client.next()).startsWith("UNSUBACK");
+      if (reconnects) {
+        next.send(receivingOne());
+        assertThat(next.next()).startsWith(RESUMED);
+        assertThat(packetId(next.next())).isEqualTo(first);
+      }
+      RawMqttClient current = reconnects ? next : client;
+      current.send("4002 %04x".formatted(first));
+
+      assertThat(current.next()).matches("PUBLISH (4|12) " + id + " .*");
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void subscribing_again_restores_a_deleted_binding(boolean isShared) throws Exception {

@@ -193,8 +193,13 @@ final class TopicTrie implements BindingIndex {
   private final Node mqttWildcards = new Node(null, false);
 
   private Node rootOf(String[] words, Arguments arguments) {
+    // The key has a wildcard in place of a first level that is too long for it.
+    String longKey = MqttBinding.longKey(arguments.table());
+    boolean isForDollar = longKey != null && longKey.startsWith("$");
     boolean hasLeadingWildcard = words.length > 0 && (words[0].equals("*") || words[0].equals("#"));
-    return hasLeadingWildcard && MqttBinding.isOne(arguments.table()) ? mqttWildcards : root;
+    return hasLeadingWildcard && !isForDollar && MqttBinding.isOne(arguments.table())
+        ? mqttWildcards
+        : root;
   }
 
   @Override

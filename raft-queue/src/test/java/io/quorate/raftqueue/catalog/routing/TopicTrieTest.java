@@ -46,13 +46,15 @@ class TopicTrieTest {
   void subscriptionsMatchByTheRulesOfMqtt(
       @ForAll("filterLists") List<String> filters,
       @ForAll("topics") String key,
-      @ForAll boolean areLong) {
+      @ForAll boolean areLong,
+      @ForAll boolean fitsFirstLevel) {
     TopicTrie trie = new TopicTrie();
     List<Runnable> removals = new ArrayList<>();
     Set<Long> expected = new HashSet<>();
     for (String filter : filters) {
       QueueDestination queue = queue(removals.size());
-      String bound = areLong ? filter.split("\\.", -1)[0] + ".#" : filter;
+      String first = fitsFirstLevel ? filter.split("\\.", -1)[0] : "*";
+      String bound = areLong ? first + ".#" : filter;
       Arguments arguments =
           Arguments.of(
               areLong
