@@ -329,6 +329,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
         }
       }
       case CANCEL -> cancel(Objects.requireNonNull(consumerTag));
+      case CANCEL_UNLESS_LAST -> cancelUnlessLast(Objects.requireNonNull(consumerTag));
       case CLOSE -> listener().onInterrupted();
       case NONE -> {}
     }
@@ -337,6 +338,19 @@ public final class RemoteSource extends RemoteEnd implements Source {
   private void cancel(String tag) {
     change(
         channel -> {
+          channel.basicCancel(tag);
+          return "";
+        });
+  }
+
+  /** An inquiry has a connection of its own, so its count cannot be a part of this request. */
+  private void cancelUnlessLast(String tag) {
+    boolean canCount = inquiry == null;
+    change(
+        channel -> {
+          if (canCount && channel.consumerCount(from.queue()) <= 1) {
+            return tag;
+          }
           channel.basicCancel(tag);
           return "";
         });
@@ -510,6 +524,9 @@ public final class RemoteSource extends RemoteEnd implements Source {
           consumerTag = tag.isEmpty() ? null : tag;
           if (consumerTag == null) {
             onCancelled();
+          } else if (keeper().state() == SourceKeeper.State.LEAVING) {
+            keeper().onNotCounted(System.nanoTime());
+            context.connections().noteLeaving(queueUri, keeper());
           }
           listener().onConsumerChanged();
         });

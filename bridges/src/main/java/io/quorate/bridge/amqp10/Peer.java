@@ -60,6 +60,7 @@ final class Peer {
   final BridgeUri uri;
 
   private final Context context;
+  private final boolean isStandIn;
   private final BiConsumer<@Nullable Symbol, String> onLost;
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
   private @Nullable Channel socket;
@@ -71,6 +72,18 @@ final class Peer {
    * @param onLost gets the other broker's error condition, if there is one, and the reason
    */
   Peer(Context context, BridgeUri uri, BiConsumer<@Nullable Symbol, String> onLost) {
+    this(context, uri, false, onLost);
+  }
+
+  /**
+   * @param isStandIn see {@code Connections.reserve}
+   */
+  Peer(
+      Context context,
+      BridgeUri uri,
+      boolean isStandIn,
+      BiConsumer<@Nullable Symbol, String> onLost) {
+    this.isStandIn = isStandIn;
     this.context = context;
     this.uri = uri;
     this.onLost = onLost;
@@ -88,7 +101,7 @@ final class Peer {
    */
   void open(Consumer<Session> onBegun) {
     try {
-      closed.thenRun(context.connections().reserve());
+      closed.thenRun(context.connections().reserve(isStandIn));
     } catch (IOException e) {
       fail(e);
       return;

@@ -88,7 +88,7 @@ public final class StandIn {
 
     Attachment(QueueAddress queue) {
       this.address = Addresses.ofQueue(queue.name());
-      this.peer = new Peer(context, queue.amqp10(), (condition, reason) -> onLost(reason));
+      this.peer = new Peer(context, queue.amqp10(), true, (condition, reason) -> onLost(reason));
       this.inquiry = new QueueInquiry(context, peer, queue);
     }
 

@@ -89,7 +89,7 @@ public final class Connections implements AutoCloseable {
     SharedConnection found =
         alike.stream().filter(one -> one.users < most).findFirst().orElse(null);
     if (found == null) {
-      requireRoom();
+      requireRoom(all.size());
       found = new SharedConnection(dialer, uri, isPublishing, false);
       all.add(found);
     }
@@ -122,8 +122,8 @@ public final class Connections implements AutoCloseable {
     }
   }
 
-  private void requireRoom() throws IOException {
-    if (all.size() + reserved.get() >= maxConnections) {
+  private void requireRoom(long counted) throws IOException {
+    if (counted + reserved.get() >= maxConnections) {
       throw new IOException(
           "this node has " + maxConnections + " connections, as bridge.max-connections allows");
     }
@@ -133,9 +133,14 @@ public final class Connections implements AutoCloseable {
     return 2 * (all.size() + reserved.get()) > maxConnections;
   }
 
-  /** Counts a connection that the caller opens itself, until the result is run. */
-  public synchronized Runnable reserve() throws IOException {
-    requireRoom();
+  /**
+   * Counts a connection that the caller opens itself, until the result is run.
+   *
+   * @param isStandIn whether it may exceed the limit by the number of own connections. A source
+   *     keeps its own connection until its stand-in has attached, and loses its queue without one
+   */
+  public synchronized Runnable reserve(boolean isStandIn) throws IOException {
+    requireRoom(all.stream().filter(one -> !(isStandIn && one.isOwn)).count());
     reserved.incrementAndGet();
     return reserved::decrementAndGet;
   }

@@ -30,7 +30,7 @@ public final class SharedConnection {
   private final Dialer dialer;
   private final BridgeUri uri;
   private final boolean isPublishing;
-  private final boolean isOwn;
+  final boolean isOwn;
   private final ThreadPoolExecutor thread =
       new ThreadPoolExecutor(
           0,

@@ -37,6 +37,11 @@ public final class SourceKeeper {
     /** It ends its consumer, and reports that. */
     CANCEL,
     /**
+     * It counts again, and cancels in the same request unless its consumer is the last by then. The
+     * request can wait behind those of other bridges.
+     */
+    CANCEL_UNLESS_LAST,
+    /**
      * It closes the source, since only a stand-in keeps the queue and its bindings for a successor.
      */
     CLOSE
@@ -143,7 +148,7 @@ public final class SourceKeeper {
     if (state == State.POLLING && consumers > 0 && (wish == Wish.READ || wish == Wish.WAIT)) {
       return enter(State.JOINED, Action.CONSUME); // so that the queue outlasts the other consumer
     } else if (state == State.LEAVING && consumers > 1) {
-      return Action.CANCEL;
+      return Action.CANCEL_UNLESS_LAST;
     } else if (state == State.LEAVING && messages == 0) {
       return wish == Wish.END ? enter(State.JOINED, Action.CLOSE) : Action.CANCEL;
     }

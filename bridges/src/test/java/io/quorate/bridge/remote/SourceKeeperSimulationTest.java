@@ -82,7 +82,7 @@ class SourceKeeperSimulationTest {
         nowNanos += TimeUnit.MILLISECONDS.toNanos(random.nextInt(100));
         if (random.nextInt(10) > 0) {
           bridges.get(random.nextInt(2)).step();
-        } else if (bridges.stream().allMatch(bridge -> bridge.pending == null)) {
+        } else if (bridges.stream().allMatch(bridge -> bridge.pending == null || bridge.recounts)) {
           // No bridge can guard against a client that acts between its count and its next request.
           ready += random.nextInt(5);
           clients = random.nextInt(3) == 0 ? 1 : 0;
@@ -102,6 +102,7 @@ class SourceKeeperSimulationTest {
       @Nullable Runnable pending;
       Wish wish = Wish.READ;
       boolean isConsuming;
+      boolean recounts;
       int unacked;
 
       int consumers() {
@@ -133,6 +134,7 @@ class SourceKeeperSimulationTest {
 
       private void begin(Action action) {
         actions.add(action);
+        recounts = action == Action.CANCEL_UNLESS_LAST;
         pending =
             switch (action) {
               case NONE -> null;
@@ -140,6 +142,7 @@ class SourceKeeperSimulationTest {
               case COUNT -> this::count;
               case CONSUME -> this::consume;
               case CANCEL -> this::cancel;
+              case CANCEL_UNLESS_LAST -> this::cancelUnlessLast;
               case CLOSE -> this::restart;
             };
       }
@@ -170,6 +173,15 @@ class SourceKeeperSimulationTest {
       private void cancel() {
         end();
         keeper.onCancelled();
+      }
+
+      private void cancelUnlessLast() {
+        recounts = false;
+        if (Scene.this.consumers() > 1) {
+          pending = this::cancel; // A bridge on another connection can still come between.
+        } else {
+          keeper.onNotCounted(nowNanos);
+        }
       }
 
       private void end() {
