@@ -472,7 +472,7 @@ public final class ClusterBroker implements Broker {
   private CompletableFuture<Void> deleteQueuesWithLetters(String owner, @Nullable String user) {
     return CompletableFuture.allOf(
         catalog.catalog().queuesOwnedBy(owner).stream()
-            .filter(queue -> queue.role() != QueueRole.WILL)
+            .filter(queue -> queue.has(QueueRole.Rule.LEAVES_REMNANT))
             .map(queue -> deleteIfItMayOwe(queue.ref(), user))
             .toArray(CompletableFuture<?>[]::new));
   }
