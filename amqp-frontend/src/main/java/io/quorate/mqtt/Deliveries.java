@@ -118,7 +118,7 @@ final class Deliveries {
   /**
    * Messages with QoS 2 up to a position are repeated with QoS 2, whatever the subscriptions are by
    * then. With a lower QoS the client would get them twice, and never free their packet ids. For
-   * the same reason, a message that matches no filter keeps QoS 2 from now on.
+   * the same reason, a message whose subscription has ended keeps QoS 2 from now on.
    *
    * @return false if that was so already
    */
@@ -322,7 +322,8 @@ final class Deliveries {
     if (MqttFormat.isForNewSubscription(stored) && !isBegunWithQos2(message, delivery)) {
       return null;
     }
-    return qos2UpTo < 0 ? WITHOUT_FILTER : AFTER_QOS_2;
+    boolean keepsQos2 = message.qos() == 2 && qos2UpTo >= 0 && !isRouted(consumer.queue(), stored);
+    return keepsQos2 ? AFTER_QOS_2 : WITHOUT_FILTER;
   }
 
   /** For a topic that no filter matches, so that no subscription has had its right checked. */
