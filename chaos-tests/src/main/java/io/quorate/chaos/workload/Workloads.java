@@ -419,12 +419,19 @@ public enum Workloads {
           Kind.DELETE_QUEUE,
           Kind.RETURN,
           Kind.CANCELLED)) {
+    private static final int TRICKLE_PER_SECOND = 10;
+
+    private ConsumePlan contending(String queue) {
+      return ConsumePlan.of(List.of(queue), 20, 0).with(Mode.EXCLUSIVE).leavingAfter(2000);
+    }
+
     @Override
     void addClients(Workload workload) throws IOException {
       double rate = workload.ratePerNode() / 3;
       List<String> purged = workload.declareQueues("purged");
       List<String> contended = workload.declareQueues("contended");
       workload.declareQueues("deleted");
+      workload.declareQueues("trickle");
       for (int node : workload.nodes()) {
         int next = workload.nodeAfter(node);
         int last = workload.nodeAfter(next);
@@ -461,9 +468,15 @@ public enum Workloads {
         workload.publish(
             node, PublishPlan.toQueues(List.of("contended-" + node), rate).mandatory(0.5));
         for (String queue : contended) {
-          workload.consume(
-              node, ConsumePlan.of(List.of(queue), 20, 0).with(Mode.EXCLUSIVE).leavingAfter(2000));
+          workload.consume(node, contending(queue));
         }
+
+        // The checker can judge only a message that was published after its consumer began. On a
+        // slow machine no consumer gets through the backlog of a contended queue, so this has none.
+        String trickle = "trickle-" + node;
+        workload.publish(node, PublishPlan.toQueues(List.of(trickle), TRICKLE_PER_SECOND));
+        workload.consume(node, contending(trickle));
+        workload.consume(next, contending(trickle));
       }
     }
   },
