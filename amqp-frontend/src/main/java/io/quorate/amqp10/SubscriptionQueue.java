@@ -190,6 +190,6 @@ final class SubscriptionQueue {
 
   /** The client ends the subscription. */
   CompletableFuture<Long> delete(QueueDefinition queue) {
-    return queues.delete(queue, DeleteCondition.of(true, false));
+    return queues.delete(queue, DeleteCondition.of(true, false), owner.name());
   }
 }

@@ -166,7 +166,9 @@ final class SessionStore {
   private CompletableFuture<Boolean> delete(@Nullable QueueDefinition queue) {
     return queue == null
         ? DONE
-        : queues.delete(queue, DeleteCondition.NONE).thenApply(ready -> true);
+        : queues
+            .delete(queue, DeleteCondition.NONE, connection.owner().name())
+            .thenApply(ready -> true);
   }
 
   // ---- the end of the connection

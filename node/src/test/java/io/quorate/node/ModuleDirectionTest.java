@@ -149,7 +149,8 @@ class ModuleDirectionTest {
           .that()
           .resideInAPackage("io.quorate.admin..")
           .should()
-          .accessTargetWhere(ofBroker("publish", "commit", "consume", "get", "purge", "delete"))
+          .accessTargetWhere(
+              ofBroker("publish", "commit", "consume", "get", "purge", "purgeToTrash", "delete"))
           .because("Messages and VhostOperations have the rules of clients");
 
   @ArchTest
@@ -255,6 +256,8 @@ class ModuleDirectionTest {
                       "BackupRestore",
                       // These propose what only level 4 can apply.
                       "SplitSearch",
+                      "QueueDeletion",
+                      "TrashLabels",
                       "Maintenance",
                       // These raise the level, or hold a node back until it has risen.
                       "Upgrade",

@@ -218,4 +218,9 @@ public final class DeathHeaders implements DeadLetterFormat {
     }
     return false;
   }
+
+  @Override
+  public Message withoutTransit(Message numbered) {
+    return PublishHeaders.withTransit(BasicFormat.convert(numbered), null);
+  }
 }

@@ -2,6 +2,10 @@ package io.quorate.frontend.message;
 
 import static io.quorate.raftqueue.api.catalog.FieldValues.isInteger;
 
+import com.google.protobuf.UnsafeByteOperations;
+import io.quorate.amqp.protocol.BasicProperties;
+import io.quorate.amqp.protocol.ContentHeader;
+import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.catalog.DelayHeader;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -9,6 +13,7 @@ import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.api.stream.StreamFilter;
 import java.math.BigInteger;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -179,5 +184,24 @@ public final class PublishHeaders {
       }
     }
     return headers;
+  }
+
+  /** Sets the header {@link #TRANSIT} of a message, or removes it for null. */
+  public static Message withTransit(Message message, @Nullable Object number) {
+    BasicProperties properties = BasicFormat.properties(message);
+    Map<String, @Nullable Object> headers = new LinkedHashMap<>();
+    if (properties.headers() != null) {
+      headers.putAll(properties.headers());
+    }
+    if (number == null) {
+      headers.remove(TRANSIT);
+    } else {
+      headers.put(TRANSIT, number);
+    }
+    return message.toBuilder()
+        .setProperties(
+            UnsafeByteOperations.unsafeWrap(
+                ContentHeader.encode(PropertyEncoder.withHeaders(properties, headers))))
+        .build();
   }
 }

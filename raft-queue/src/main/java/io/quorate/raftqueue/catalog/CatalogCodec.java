@@ -117,6 +117,8 @@ public final class CatalogCodec {
       operation.getDeleteQueueBuilder().setQueueId(c.id()).setLeavesRemnant(true);
     } else if (change instanceof CatalogChange.DeleteRemnant c) {
       operation.getDeleteQueueBuilder().setQueueId(c.id()).setIsOfRemnant(true);
+    } else if (change instanceof CatalogChange.ForgetTombstones c) {
+      operation.getForgetTombstonesBuilder().addAllQueueIds(c.ids());
     } else if (change instanceof Bind c) {
       operation.setBind(DefinitionCodec.encode(c.binding()));
     } else if (change instanceof Unbind c) {
@@ -196,6 +198,8 @@ public final class CatalogCodec {
             ? new DeleteReplacedQueue(c.getQueueId())
             : new DeleteQueue(c.getQueueId());
       }
+      case FORGET_TOMBSTONES ->
+          new CatalogChange.ForgetTombstones(operation.getForgetTombstones().getQueueIdsList());
       case BIND -> DefinitionCodec.decode(operation.getBind()).toBind();
       case UNBIND -> DefinitionCodec.decode(operation.getUnbind()).toUnbind();
       case PUT_VHOST -> new PutVhost(DefinitionCodec.decode(operation.getPutVhost()));

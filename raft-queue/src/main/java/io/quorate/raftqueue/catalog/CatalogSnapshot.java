@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.catalog;
 
 import io.quorate.log.v1.StoredMove;
+import io.quorate.log.v1.TrashLabel;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
@@ -43,7 +44,8 @@ public record CatalogSnapshot(
     List<ParameterDefinition> parameters,
     List<StoredMove> moves,
     Membership membership,
-    Map<List<String>, Long> deduplicationIds) {
+    Map<List<String>, Long> deduplicationIds,
+    List<TrashLabel> tombstones) {
 
   long deduplicationId(ExchangeDefinition exchange) {
     return deduplicationIds.getOrDefault(List.of(exchange.vhost(), exchange.name()), 0L);
@@ -80,7 +82,8 @@ public record CatalogSnapshot(
         state.parameters().list(),
         state.moves().capture(),
         state.membership(),
-        ids);
+        ids,
+        List.copyOf(state.tombstones().all()));
   }
 
   /** Writes the snapshot. The caller buffers, forces and closes the stream. */

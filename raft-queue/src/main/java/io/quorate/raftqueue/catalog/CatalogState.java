@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.catalog;
 
+import io.quorate.log.v1.TrashLabel;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogChange.Bind;
 import io.quorate.raftqueue.api.catalog.CatalogChange.ConnectionClosed;
@@ -63,6 +64,7 @@ final class CatalogState {
   private final QueueTable queues = new QueueTable();
   private final Parameters parameters = new Parameters();
   private final MoveTable moves = new MoveTable();
+  private final Tombstones tombstones = new Tombstones();
   private final Changes changes = new Changes();
   private volatile Policies policies = Policies.NONE;
   private volatile Membership membership = Membership.NONE;
@@ -112,6 +114,7 @@ final class CatalogState {
     policies = Policies.of(snapshot.policies());
     snapshot.parameters().forEach(parameters::restore);
     moves.restore(snapshot.moves());
+    snapshot.tombstones().forEach(tombstones::add);
     vhosts.values().forEach(this::setAlternates);
   }
 
@@ -126,7 +129,12 @@ final class CatalogState {
           "entry " + index + " comes after entry " + appliedIndex + " was applied");
     }
     appliedIndex = index;
-    return apply(change, verdict);
+    List<TrashLabel> labels = Tombstones.of(change, verdict.trash(), this);
+    CommandResult result = apply(change, verdict);
+    if (result instanceof CommandResult.Accepted) {
+      labels.forEach(tombstones::add);
+    }
+    return result;
   }
 
   private CommandResult apply(CatalogChange change, Verdict verdict) {
@@ -146,6 +154,9 @@ final class CatalogState {
       return leaveRemnant(queue(c.id(), false));
     } else if (change instanceof CatalogChange.DeleteRemnant c) {
       return deleteQueue(queue(c.id(), true), Vhost::removeQueue);
+    } else if (change instanceof CatalogChange.ForgetTombstones c) {
+      c.ids().forEach(tombstones::remove);
+      return CommandResult.DONE;
     } else if (change instanceof Bind c) {
       return inVhost(
           c.binding().vhost(), v -> BindingCommands.bind(v, c.binding(), verdict, changes));
@@ -552,6 +563,10 @@ final class CatalogState {
 
   Map<Integer, Long> incarnations() {
     return incarnations;
+  }
+
+  Tombstones tombstones() {
+    return tombstones;
   }
 
   MoveTable moves() {

@@ -56,6 +56,7 @@ public final class LocalCatalog implements Catalog {
   private final StampedLock lock = new StampedLock();
   private final Consumer<QueueDefinition> onQueueDeleted;
   private final ChangeChecks checks;
+  private final TrashLabels trashLabels = new TrashLabels(this);
   private final List<Runnable> accessListeners = new CopyOnWriteArrayList<>();
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile Consumer<QueueDefinition> onQueueRedefined = queue -> {};
@@ -78,6 +79,10 @@ public final class LocalCatalog implements Catalog {
   public LocalCatalog(Consumer<QueueDefinition> onQueueDeleted, long maxBytes) {
     this.onQueueDeleted = onQueueDeleted;
     this.checks = new ChangeChecks(this, maxBytes);
+  }
+
+  public TrashLabels trashLabels() {
+    return trashLabels;
   }
 
   /** Sets the type that {@link #propose} gives to queues if their virtual host has no default. */

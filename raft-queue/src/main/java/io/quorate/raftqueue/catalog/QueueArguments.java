@@ -59,6 +59,11 @@ public final class QueueArguments {
           ? null
           : "expected the name of a stream, got " + TableValues.describe(value);
     }
+    if (key.equals(PolicyDefinition.TRASH)) {
+      return value instanceof Boolean
+          ? null
+          : "expected a boolean, got " + TableValues.describe(value);
+    }
     if (PolicyDefinition.OF_FEDERATION.contains(key)
         || PolicyDefinition.WITHOUT_EFFECT.contains(key)
         || PolicyDefinition.OF_MISSING_FEATURES.contains(key)) {

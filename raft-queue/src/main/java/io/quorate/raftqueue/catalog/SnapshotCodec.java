@@ -3,6 +3,7 @@ package io.quorate.raftqueue.catalog;
 import io.quorate.log.v1.CatalogRecord;
 import io.quorate.log.v1.StoredMove;
 import io.quorate.log.v1.StoredNode;
+import io.quorate.log.v1.TrashLabel;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
@@ -78,6 +79,9 @@ final class SnapshotCodec {
     for (StoredMove move : snapshot.moves()) {
       writer.write(CatalogRecord.newBuilder().setMove(move));
     }
+    for (TrashLabel label : snapshot.tombstones()) {
+      writer.write(CatalogRecord.newBuilder().setTombstone(label));
+    }
     writer.write(
         CatalogRecord.newBuilder()
             .setEnd(CatalogRecord.End.newBuilder().setRecords(writer.records)));
@@ -128,7 +132,8 @@ final class SnapshotCodec {
             new ArrayList<>(),
             new ArrayList<>(),
             DefinitionCodec.decode(header.getMembership()),
-            new HashMap<>());
+            new HashMap<>(),
+            new ArrayList<>());
     long records = 1;
     CatalogRecord record = next(in);
     for (; !record.hasEnd(); record = next(in)) {
@@ -177,6 +182,7 @@ final class SnapshotCodec {
               .put(record.getNode().getNode(), record.getNode().getIncarnation());
       case POLICY -> snapshot.policies().add(DefinitionCodec.decode(record.getPolicy()));
       case PARAMETER -> snapshot.parameters().add(Parameters.decode(record.getParameter()));
+      case TOMBSTONE -> snapshot.tombstones().add(record.getTombstone());
       case MOVE -> snapshot.moves().add(record.getMove());
       case HEADER, END, KIND_NOT_SET ->
           throw new IllegalArgumentException("unexpected record " + record.getKindCase());

@@ -43,7 +43,7 @@ final class Validity {
         }
       }
     }
-    return new Verdict(refusal, bindingProblems, extraQueues(change, state), false);
+    return new Verdict(refusal, bindingProblems, extraQueues(change, state), false, null);
   }
 
   /**
@@ -55,7 +55,7 @@ final class Validity {
     BindingDefinition binding = binding(change);
     Set<String> unfit = binding == null ? Set.of() : Level1Rules.unfitSources(binding);
     if (isAccepted && unfit.isEmpty()) {
-      return new Verdict(null, Map.of(), 0, true);
+      return new Verdict(null, Map.of(), 0, true, null);
     }
     Verdict present = judge(change, state);
     Refused needsLevel = Refusals.needsLevel2();
@@ -68,7 +68,8 @@ final class Validity {
         isAccepted ? null : Objects.requireNonNullElse(present.refusal(), needsLevel),
         bindingProblems,
         0,
-        true);
+        true,
+        null);
   }
 
   private static @Nullable BindingDefinition binding(CatalogChange change) {

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.catalog;
 
 import io.quorate.log.v1.StoredVerdict;
+import io.quorate.log.v1.TrashVerdict;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import java.util.Arrays;
@@ -19,12 +20,14 @@ import org.jspecify.annotations.Nullable;
  *     apply knows which type the exchange has by then
  * @param extraQueues by how many queues a declaration may exceed the limit of its virtual host
  * @param isOfLevel1 whether a redeclaration must repeat all arguments that release 0.1.0 compares
+ * @param trash null unless the change deletes queues whose messages go to the trash
  */
 record Verdict(
     @Nullable Refused refusal,
     Map<String, String> bindingProblems,
     int extraQueues,
-    boolean isOfLevel1) {
+    boolean isOfLevel1,
+    @Nullable TrashVerdict trash) {
 
   StoredVerdict encode() {
     StoredVerdict.Builder stored =
@@ -44,7 +47,8 @@ record Verdict(
             : new Refused(reason(stored.getReason()), stored.getText()),
         stored.getBindingProblemsMap(),
         stored.getExtraQueues(),
-        false);
+        false,
+        stored.hasTrash() ? stored.getTrash() : null);
   }
 
   /** A reason that only another release knows is a refusal all the same. */

@@ -9,7 +9,10 @@ import io.quorate.link.v1.Room;
 import io.quorate.link.v1.StatsReply;
 import io.quorate.link.v1.StatsRequest;
 import io.quorate.link.v1.Traffic;
+import io.quorate.link.v1.TrashQuery;
+import io.quorate.link.v1.TrashReply;
 import io.quorate.log.v1.Drop;
+import io.quorate.log.v1.TrashLabel;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.message.DeleteCondition;
 import io.quorate.raftqueue.api.message.PeekOptions;
@@ -79,16 +82,17 @@ public final class QueueRequests {
 
   /** Decides the deletion of a queue; completes with its figures at that moment. */
   public CompletableFuture<QueueStats> delete(QueueRef queue, DeleteCondition condition) {
-    return delete(queue, condition, null);
+    return delete(queue, condition, null, false);
   }
 
   /** With the user whom the event of the deletion names. */
   public CompletableFuture<QueueStats> delete(
-      QueueRef queue, DeleteCondition condition, @Nullable String user) {
+      QueueRef queue, DeleteCondition condition, @Nullable String user, boolean isForever) {
     DeleteRequest.Builder delete =
         DeleteRequest.newBuilder()
             .setIfUnused(condition.ifUnused())
             .setIfEmpty(condition.ifEmpty())
+            .setIsForever(isForever)
             .setIfHadConsumer(condition.ifHadConsumer())
             .putAllIfArguments(condition.ifArguments());
     if (user != null) {
@@ -227,8 +231,27 @@ public final class QueueRequests {
   }
 
   public CompletableFuture<Long> purge(QueueRef queue) {
+    return purge(queue, null);
+  }
+
+  /** With a label, the messages go to the trash. */
+  public CompletableFuture<Long> purge(QueueRef queue, @Nullable TrashLabel label) {
+    Request.Builder request = Request.newBuilder().setPurge(Empty.getDefaultInstance());
     return sender
-        .apply(queue, Request.newBuilder().setPurge(Empty.getDefaultInstance()))
+        .apply(queue, label == null ? request : request.setLabel(label))
         .thenApply(Reply::getPurged);
+  }
+
+  public CompletableFuture<TrashReply> trash(int shard, TrashQuery query) {
+    return sender
+        .apply(new QueueRef(0, shard), Request.newBuilder().setTrash(query))
+        .thenApply(Reply::getTrash);
+  }
+
+  /** The highest number that a queue has taken of a producer; 0 without one. */
+  public CompletableFuture<Long> lastSequence(QueueRef queue, String producer) {
+    return sender
+        .apply(queue, Request.newBuilder().setLastSequence(producer))
+        .thenApply(Reply::getLastSequence);
   }
 }

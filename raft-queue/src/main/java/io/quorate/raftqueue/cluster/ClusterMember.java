@@ -65,6 +65,9 @@ import io.quorate.raftqueue.cluster.replica.ReplicaRequests;
 import io.quorate.raftqueue.cluster.replica.ShardReplicas;
 import io.quorate.raftqueue.cluster.replica.ShardRouter;
 import io.quorate.raftqueue.cluster.stream.StreamReplicas;
+import io.quorate.raftqueue.cluster.trash.ClusterTrash;
+import io.quorate.raftqueue.cluster.trash.NodeParts;
+import io.quorate.raftqueue.cluster.trash.TrashRoom;
 import io.quorate.raftqueue.limits.DiskAlarm;
 import io.quorate.raftqueue.limits.LimitSettings;
 import io.quorate.raftqueue.limits.PublisherFlowControl;
@@ -167,6 +170,7 @@ public final class ClusterMember implements AutoCloseable {
 
   private final ClusterView status = new ClusterView(this);
   private final ClusterBroker broker;
+  final ClusterTrash trash;
   final MembershipTask membership;
   final NodeAdmission admission;
   final MaintenanceTasks maintenance;
@@ -433,8 +437,28 @@ public final class ClusterMember implements AutoCloseable {
     problems.add(haltedReaders);
     this.diskReports = new DiskReports(config.nodeId(), catalog);
     problems.add(diskReports);
+    this.trash =
+        new ClusterTrash(
+            new NodeParts(
+                config,
+                catalog,
+                this::broker,
+                replicas,
+                streams,
+                links.ledGroups(),
+                clock,
+                deadLetters,
+                background),
+            clients,
+            new TrashRoom(
+                config.nodeId(),
+                config.dataDir().toFile()::getTotalSpace,
+                () -> diskAlarm.bytesUntilAlarm() - copies.remainingBytes(),
+                this::residentBytes,
+                LimitSettings.memoryAlarmBytes(config.settings())));
     this.diskSampler =
-        new DiskSampler(config.dataDir(), usableBytes, diskAlarm, replicas, groups, diskReports);
+        new DiskSampler(
+            config.dataDir(), usableBytes, trash::bytes, diskAlarm, replicas, groups, diskReports);
     this.broker =
         new ClusterBroker(
             config,
@@ -448,7 +472,8 @@ public final class ClusterMember implements AutoCloseable {
             new Authenticator(logins),
             usage,
             flowControl,
-            new ClusterStreams(clients, streams.reads()::read, haltedReaders::report));
+            new ClusterStreams(clients, streams.reads()::read, haltedReaders::report),
+            trash);
     this.watched = new WatchedParts(this, broker, logins);
     this.membership =
         new MembershipTask(
@@ -464,6 +489,11 @@ public final class ClusterMember implements AutoCloseable {
             this::onRemoved);
     this.admission = new NodeAdmission(config.nodeId(), members, catalogReplica, status, losses);
     this.maintenance = new MaintenanceTasks(this);
+  }
+
+  /** The memory that the messages of this node take. */
+  long residentBytes() {
+    return replicas.residentBytes() + streams.listBytes();
   }
 
   private void routeToShards() {
@@ -654,6 +684,7 @@ public final class ClusterMember implements AutoCloseable {
     closed = true;
     fitness.close();
     diskSampler.close();
+    trash.close();
     moved.close();
     clients.values().forEach(ShardClient::close);
     router.close();

@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.memory.MemoryPool;
 import io.quorate.raftqueue.cluster.peer.NodeLinks;
 import io.quorate.raftqueue.cluster.replica.ShardReplicas;
 import io.quorate.raftqueue.cluster.stream.StreamReplicas;
+import io.quorate.raftqueue.cluster.trash.ClusterTrash;
 import io.quorate.raftqueue.limits.Alarm;
 import io.quorate.raftqueue.limits.DiskAlarm;
 import io.quorate.raftqueue.limits.PublisherFlowControl;
@@ -37,6 +38,7 @@ final class ClusterMetrics {
     metrics.registerReplicas(member.replicas);
     metrics.registerStreams(member.streams);
     metrics.registerLinks(member.links);
+    metrics.registerTrash(member.trash);
     metrics.gauge(
         "quorate.standby.lag.seconds",
         "Time within which confirmed messages may be missing on a standby node",
@@ -57,6 +59,24 @@ final class ClusterMetrics {
                 })
             .max()
             .orElse(0);
+  }
+
+  private void registerTrash(ClusterTrash trash) {
+    gauge(
+        "quorate.trash.messages",
+        "Messages in the trash of this node's replicas",
+        trash,
+        ClusterTrash::messages);
+    gauge(
+        "quorate.trash.bytes",
+        "Disk space that the trash takes on this node",
+        trash,
+        ClusterTrash::bytes);
+    counter(
+        "quorate.trash.yielded.messages",
+        "Messages that this node has removed from the trash to make room",
+        trash,
+        ClusterTrash::yieldedMessages);
   }
 
   private void registerMemory(String direction, MemoryPool pool) {

@@ -43,8 +43,7 @@ final class MaintenanceTasks {
     this.member = member;
     this.memoryAlarm =
         new MemoryAlarm(
-            () -> member.replicas.residentBytes() + member.streams.listBytes(),
-            LimitSettings.memoryAlarmBytes(member.config.settings()));
+            member::residentBytes, LimitSettings.memoryAlarmBytes(member.config.settings()));
     this.balancer =
         new LeaderBalancer(
             member.config,
@@ -105,11 +104,14 @@ final class MaintenanceTasks {
     member.flowControl.shareMemoryAmong(member.catalog.membership().nodes().size());
   }
 
-  /** Both steps may wait for the disk, and together they take only one of the threads. */
+  /** These steps may wait for the disk, and together they take only one of the threads. */
   private void tendReplicas() {
     member.membership.run();
     if (member.levelGate.isOpen()) {
       member.comparison.tick();
+    }
+    if (member.diskAlarm.freeBytes() >= 0) {
+      member.trash.tick();
     }
   }
 

@@ -6,6 +6,7 @@ import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingGroup;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.settings.ValueTypes;
+import java.time.Duration;
 import java.util.List;
 
 /** Settings of flow control for publishers. */
@@ -44,6 +45,15 @@ public final class LimitSettings {
               + "publishers to those shards. The alarm ends when the free space is an eighth above"
               + " the limit. Consumers keep working. Leave room for a snapshot and for "
               + "publish.in-flight-bytes of each node. 0 disables the alarm.");
+
+  public static final Setting<Duration> TRASH_RETENTION =
+      GROUP.declare(
+          "trash.retention",
+          ValueTypes.duration(Duration.ZERO, Duration.ofDays(30)),
+          "24h",
+          "How long the trash keeps the messages of a purged or deleted queue. The trash takes at"
+              + " most a tenth of the disk, and yields before any alarm. 0s turns it off and"
+              + " empties it. Give all nodes the same value.");
 
   /** {@link #MEMORY_ALARM_BYTES}, or its default for this heap. */
   public static long memoryAlarmBytes(SettingValues settings) {

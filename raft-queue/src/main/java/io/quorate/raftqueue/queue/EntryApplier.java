@@ -30,10 +30,12 @@ final class EntryApplier {
   private final MessageApplier messages;
   private final StreamApplier streams;
   private final MoveApplier moves;
+  private final long timeMs;
 
   private EntryApplier(ShardState state, ApplyListener listener, long timeMs) {
     this.state = state;
     this.listener = listener;
+    this.timeMs = timeMs;
     this.streams = new StreamApplier(state, listener, timeMs);
     this.messages = new MessageApplier(state, listener, streams, timeMs);
     this.moves = new MoveApplier(state, listener);
@@ -107,7 +109,7 @@ final class EntryApplier {
       case CREATE_QUEUE -> {
         CreateQueue create = operation.getCreateQueue();
         if (!state.moves().isAway(create.getQueueId())) {
-          state.createQueue(create.getQueueId(), create.getStream());
+          state.createQueue(create.getQueueId(), create.getStream(), timeMs);
         }
       }
       case CLOSE_QUEUE -> {
@@ -117,7 +119,8 @@ final class EntryApplier {
           listener.onCloseDecided(queue);
         }
       }
-      case DELETE_QUEUE -> state.deleteQueue(operation.getDeleteQueue().getQueueId(), listener);
+      case DELETE_QUEUE -> state.deleteQueue(operation.getDeleteQueue(), listener);
+      case TRASH -> state.trash().apply(operation.getTrash());
       case OPEN_SESSION -> state.openSession(operation.getOpenSession().getSession(), listener);
       case FORGET_REFUSED -> {
         SessionState session = state.session(operation.getForgetRefused().getSession());
@@ -192,7 +195,7 @@ final class EntryApplier {
   }
 
   private void applyOutgoing(Outgoing outgoing) {
-    QueueState outbox = state.createQueue(outgoing.getQueueId(), false);
+    QueueState outbox = state.createQueue(outgoing.getQueueId(), false, timeMs);
     long position = outbox.messages().append(MessageStore.content(outgoing.getMessage(), 1));
     outbox.makeLetter(position, Outbox.STORED_REASON, state.lettersAbove());
     listener.of(outbox).onLetterAdded(outbox, position);

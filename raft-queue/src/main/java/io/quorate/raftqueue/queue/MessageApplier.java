@@ -235,6 +235,7 @@ final class MessageApplier {
     if (placement.hasKey()) {
       queue.addKey(placement.getKey(), position);
     }
+    setValue(queue, Column.REPLACED, position, enqueue.getKeys().getIsOldValue() ? -1 : 0);
     if (placement.getReadyAtMs() != 0 && enqueue.getKeys().getDelayKey() != 0) {
       queue.setDelayKey(position, enqueue.getKeys().getDelayKey());
     }
@@ -439,6 +440,9 @@ final class MessageApplier {
           queue.messages().forEachValue(chunk, Column.HISTORY, (at, value) -> unacked.add(at));
         }
       }
+      if (purge.hasLabel() && queue.stream() == null) {
+        state.trash().addPurged(purge.getLabel(), queue, purge.getUpToPosition(), unacked);
+      }
       long purged =
           queue.messages().purge(purge.getUpToPosition(), unacked, purge.getKeepsLetters());
       queue.annotations().removeIf(position -> !queue.messages().has(position));
@@ -458,6 +462,9 @@ final class MessageApplier {
       return; // it was reserved after the leader had found it empty
     }
     queue.close(close.getIfNextPosition());
+    if (close.hasDisposal() && queue.closed()) {
+      queue.setDisposal(close.getDisposal());
+    }
     if (close.hasRequest() && queue.closed()) {
       long enqueuedSince = queue.nextPosition() - close.getNextPosition();
       addResult(close.getRequest(), close.getReady() + enqueuedSince);

@@ -152,6 +152,11 @@ public final class Producers {
     return taken.hasForgotten(producer.getSequence()) ? Answer.FORGOTTEN : Answer.NEW;
   }
 
+  long lastSequence(String name) {
+    Taken taken = producers.get(name);
+    return taken == null || taken.ranges.isEmpty() ? 0 : taken.ranges.lastEntry().getValue();
+  }
+
   /** Whether the queue has taken a message of a higher epoch. */
   boolean isReplaced(Producer producer) {
     Taken taken = producers.get(producer.getName());

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue;
 
+import io.quorate.log.v1.Disposal;
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.KeyRule;
 import io.quorate.log.v1.LetterRoute;
@@ -31,12 +32,14 @@ public final class QueueState {
 
   private final long id;
   private final QueueMessages messages;
-  private final @Nullable StreamState stream;
+  private @Nullable StreamState stream;
   private final Digest digest;
   private long deliveryWatermark;
   private final long restoredUpTo;
+  private final long createdMs;
   private boolean hadConsumer;
   private boolean closed;
+  private @Nullable Disposal disposal;
   private boolean isPaused;
   private long ttlEndedBelow;
   private final Arrivals arrivals;
@@ -81,8 +84,10 @@ public final class QueueState {
     this.digest = digest;
     this.deliveryWatermark = record.getDeliveryWatermark();
     this.restoredUpTo = record.getRestoredUpTo();
+    this.createdMs = record.getCreatedMs();
     this.hadConsumer = record.getHadConsumer();
     this.closed = record.getClosed();
+    this.disposal = record.hasDisposal() ? record.getDisposal() : null;
     this.isPaused = record.getPaused();
     this.ttlEndedBelow = record.getTtlEndedBelow();
     this.arrivals = new Arrivals(record.getArrivals());
@@ -114,6 +119,7 @@ public final class QueueState {
             .setNextPosition(messages.nextPosition())
             .setDeliveryWatermark(deliveryWatermark)
             .setRestoredUpTo(restoredUpTo)
+            .setCreatedMs(createdMs)
             .setHadConsumer(hadConsumer)
             .setClosed(closed)
             .setPaused(isPaused)
@@ -139,6 +145,9 @@ public final class QueueState {
     }
     if (historyRoute != null) {
       record.setHistoryRoute(historyRoute).setLastHistoryLetter(lastHistoryLetter);
+    }
+    if (disposal != null) {
+      record.setDisposal(disposal);
     }
     if (!arrivals.isEmpty()) {
       record.setArrivals(arrivals.toRecord());
@@ -215,6 +224,13 @@ public final class QueueState {
 
   public Arrivals arrivals() {
     return arrivals;
+  }
+
+  /** The highest number that it has taken of a producer, or of a publisher of a stream; else 0. */
+  public long lastSequence(String producer) {
+    return Math.max(
+        producers.lastSequence(producer),
+        stream == null ? 0 : stream.lastIds().getOrDefault(producer, 0L));
   }
 
   Producers producers() {
@@ -457,6 +473,30 @@ public final class QueueState {
     digest.add(-hash());
     closed |= ifNextPosition == 0 || ifNextPosition == nextPosition();
     digest.add(hash());
+  }
+
+  /** When it was first used; 0 if that was below level 4. */
+  long createdMs() {
+    return createdMs;
+  }
+
+  /** Why it is closed; null if it is open, or was closed below level 4. */
+  @Nullable Disposal disposal() {
+    return disposal;
+  }
+
+  void setDisposal(Disposal disposal) {
+    this.disposal = disposal;
+  }
+
+  /** Gives up its records, so that they outlast {@link #delete}. Null unless it is a stream. */
+  @Nullable StreamState takeStream() {
+    StreamState taken = stream;
+    stream = null;
+    if (taken != null) {
+      taken.endBlock();
+    }
+    return taken;
   }
 
   void delete() {

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue;
 
 import io.quorate.log.v1.Batch;
+import io.quorate.log.v1.DeleteQueue;
 import io.quorate.log.v1.Hold;
 import io.quorate.log.v1.MoveRecord;
 import io.quorate.log.v1.QueueRecord;
@@ -56,6 +57,7 @@ public final class ShardState {
   private final MessageStore store;
   private final Segments segments;
   private final Moves moves;
+  private final ShardTrash trash;
   private int level;
 
   /** The records that the streams keep. */
@@ -88,6 +90,7 @@ public final class ShardState {
     this.store = new MessageStore(pages);
     this.segments = segments;
     this.moves = new Moves(store.digest());
+    this.trash = new ShardTrash(store);
   }
 
   public MessageStore store() {
@@ -112,6 +115,10 @@ public final class ShardState {
 
   public Moves moves() {
     return moves;
+  }
+
+  public ShardTrash trash() {
+    return trash;
   }
 
   public Holds holds() {
@@ -147,9 +154,11 @@ public final class ShardState {
     return (own == null ? 0 : own.bytes()) + keyed.bytesOf(queueId);
   }
 
-  /** How many messages the queues and streams have, without those in outboxes and copies. */
+  /**
+   * How many messages the queues and streams have, without those in outboxes, copies and the trash.
+   */
   public long messageCount() {
-    long count = store.messages() + streamRecords;
+    long count = store.messages() + streamRecords - trash.storedMessages();
     for (QueueState outbox : outboxes) {
       count -= outbox.messages().count();
     }
@@ -266,9 +275,10 @@ public final class ShardState {
     streamRecords += item.side() == Ledger.Side.ENTERED ? records : -records;
   }
 
-  QueueState createQueue(long id, boolean isStream) {
+  QueueState createQueue(long id, boolean isStream, long timeMs) {
     if (!queues.containsKey(id)) {
       QueueRecord.Builder record = QueueRecord.newBuilder().setQueueId(id).setNextPosition(1);
+      record.setCreatedMs(level >= Release.LEVEL_4 ? timeMs : 0);
       if (isStream) {
         record.setStream(StreamRecord.getDefaultInstance());
       }
@@ -277,8 +287,13 @@ public final class ShardState {
     return Objects.requireNonNull(reach(id));
   }
 
-  void deleteQueue(long id, ApplyListener listener) {
+  void deleteQueue(DeleteQueue delete, ApplyListener listener) {
+    long id = delete.getQueueId();
     reachedQueueId = id;
+    QueueState copy = moves.copy(id);
+    if (delete.hasLabel() && copy != null && moves.of(id).getIsSealed()) {
+      trash.addDeleted(delete.getLabel(), copy, true); // its next shard may never have opened it
+    }
     dropCopy(id);
     moves.remove(id);
     QueueState queue = queues.remove(id);
@@ -292,6 +307,9 @@ public final class ShardState {
       outboxes.remove(queue);
       keyed.forget(id);
       index.remove(queue);
+      if (delete.hasLabel()) {
+        trash.addDeleted(delete.getLabel(), queue, false);
+      }
       queue.delete();
       store.deleteQueue(queue.messages());
     }
@@ -345,6 +363,7 @@ public final class ShardState {
     return SnapshotHeader.newBuilder()
         .setLevel(level)
         .setDepartedNodes(departedNodes)
+        .setLastTrashNumber(trash.lastNumber())
         .addAllQuarantines(quarantines.recorded())
         .putAllLedger(ledger.toRecord());
   }
@@ -352,6 +371,7 @@ public final class ShardState {
   /** After the messages: the ledger of an earlier release begins with them. */
   public void restoreHeader(SnapshotHeader header) {
     departedNodes = header.getDepartedNodes();
+    trash.onRestored(header.getLastTrashNumber());
     header.getQuarantinesList().forEach(quarantines::restore);
     ledger.restore(header.getLedgerMap(), messageCount());
     queues.values().forEach(keyed::recount);
@@ -365,6 +385,11 @@ public final class ShardState {
 
   public void restoreSession(SessionRecord record) {
     sessions.put(record.getSession().getNode(), new SessionState(record));
+  }
+
+  /** Returns where the messages of the entry go. */
+  public QueueMessages restoreTrash(QueueRecord record) {
+    return trash.restore(record, segments);
   }
 
   public void restoreHold(Hold hold) {

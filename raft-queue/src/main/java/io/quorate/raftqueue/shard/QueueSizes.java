@@ -24,9 +24,6 @@ public record QueueSizes(
 
   private static final int MAX_LISTED = 256;
 
-  /** A stored message also has its exchange, its routing key and some framing. */
-  private static final int ENVELOPE_BYTES = 32;
-
   static QueueSizes of(ShardState state) {
     PriorityQueue<Map.Entry<Long, Long>> largest =
         new PriorityQueue<>(Map.Entry.comparingByValue());
@@ -35,10 +32,7 @@ public record QueueSizes(
     long unlisted = 0;
     for (QueueState queue : state.queues()) {
       StreamState stream = queue.stream();
-      long bytes =
-          stream == null
-              ? queue.messages().payload() + ENVELOPE_BYTES * queue.messages().count()
-              : stream.bytes();
+      long bytes = stream == null ? queue.messages().diskBytes() : stream.bytes();
       total += bytes;
       if (stream != null && stream.firstOffset() > 0) {
         retention += Math.min(bytes / 4, 2 * stream.segmentBytes());

@@ -106,7 +106,7 @@ final class ShardPaging {
       backingOff = false;
     }
     int chunks = 0;
-    while (budget.isExceededBy(evictableBytes(store))
+    while ((budget.isExceededBy(evictableBytes(store)) || store.hasResidentTrash())
         && store.writingBytes() < budget.writingBytes()) {
       if (chunks++ == MAX_CHUNKS_PER_TURN) {
         loop.execute(() -> {}); // continues in the next burst

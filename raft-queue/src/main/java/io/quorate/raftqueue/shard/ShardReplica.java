@@ -4,6 +4,7 @@ import io.quorate.link.v1.ShardCost;
 import io.quorate.link.v1.ToShard;
 import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.Quarantine;
+import io.quorate.log.v1.TrashSummary;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.cluster.ReleaseException;
@@ -11,12 +12,12 @@ import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.QuarantineMissedException;
 import io.quorate.raftqueue.queue.QuarantineOrders;
 import io.quorate.raftqueue.queue.QuarantineVoidException;
-import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.queue.leader.Agenda;
 import io.quorate.raftqueue.queue.leader.ShardLeader;
 import io.quorate.raftqueue.queue.leader.consumers.FrontendRoute;
 import io.quorate.raftqueue.queue.storage.Pages;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ReplicatedState;
 import io.quorate.raftqueue.raft.SnapshotAbandonedException;
@@ -79,6 +80,7 @@ public final class ShardReplica implements ReplicatedState {
   private final AtomicLong scrubbedBytes = new AtomicLong();
   private volatile ReplicaStats stats = ReplicaStats.EMPTY;
   private volatile boolean mayHaveStuckQueues;
+  private volatile List<TrashSummary> trash = List.of();
   private volatile List<Quarantine> quarantines = List.of();
 
   /** Null if the state has changed since {@link #measureQueues}. */
@@ -191,6 +193,7 @@ public final class ShardReplica implements ReplicatedState {
     }
     paging.endBurst(state.store());
     reclaimer.endBurst();
+    trash = state.trash().summaries();
     stats =
         ReplicaStats.of(
             state, repairer.pendingRepairs(), digest, leader == null ? null : leader.leader());
@@ -205,6 +208,11 @@ public final class ShardReplica implements ReplicatedState {
   /** Figures at the end of the last burst. */
   public ReplicaStats stats() {
     return stats;
+  }
+
+  /** The entries of the trash at the end of the last burst, the oldest first. */
+  public List<TrashSummary> trash() {
+    return trash;
   }
 
   /** Looks at all queues, unless none has changed since the last call. */
@@ -601,8 +609,11 @@ public final class ShardReplica implements ReplicatedState {
     Map<Long, Message> found = new HashMap<>();
     loop.execute(
         () -> {
-          QueueState copy = state.moves().copy(queueId);
-          QueueState queue = copy == null ? state.queue(queueId) : copy;
+          QueueMessages queue =
+              state.store().partsOf(queueId).stream()
+                  .filter(part -> positions.stream().anyMatch(part::has))
+                  .findFirst()
+                  .orElse(null);
           AtomicLong bytes = new AtomicLong();
           if (queue == null || failed) {
             reply.complete(found);
@@ -611,7 +622,7 @@ public final class ShardReplica implements ReplicatedState {
           state
               .store()
               .peek(
-                  queue.messages(),
+                  queue,
                   positions,
                   (position, message) -> {
                     if (message != null) {

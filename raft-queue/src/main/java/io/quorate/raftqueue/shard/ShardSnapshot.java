@@ -11,6 +11,7 @@ import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.queue.DeduplicationKeys;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.ShardState;
+import io.quorate.raftqueue.queue.TrashedQueue;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.queue.storage.SnapshotReader;
@@ -65,6 +66,9 @@ public final class ShardSnapshot implements AutoCloseable {
     }
     for (QueueState copy : state.moves().copies()) {
       queues.add(new QueueCapture(copy.toRecord(), copy.messages().capture()));
+    }
+    for (TrashedQueue entry : state.trash().entries()) {
+      queues.add(new QueueCapture(entry.toRecord(), entry.messages().capture()));
     }
     return new ShardSnapshot(
         state.captureHeader().setAppliedIndex(appliedIndex).build(),
@@ -175,7 +179,13 @@ public final class ShardSnapshot implements AutoCloseable {
           state.raiseLevel(header.getLevel());
         }
         case SESSION -> state.restoreSession(record.getSession());
-        case QUEUE -> restoreQueue(state, record.getQueue());
+        case QUEUE -> {
+          if (record.getQueue().hasTrash()) {
+            messages.beginTrashEntry(state.restoreTrash(record.getQueue()));
+          } else {
+            restoreQueue(state, record.getQueue());
+          }
+        }
         case HOLD -> state.restoreHold(record.getHold());
         case MOVE -> state.restoreMove(record.getMove());
         case END -> {

@@ -267,7 +267,8 @@ class CatalogModelTest {
             s.parameters(),
             s.moves(),
             s.membership(),
-            s.deduplicationIds()));
+            s.deduplicationIds(),
+            s.tombstones()));
   }
 
   static byte[] written(CatalogSnapshot snapshot) {

@@ -21,6 +21,7 @@ import io.quorate.raftqueue.api.stream.StreamFilter;
 import io.quorate.raftqueue.api.stream.StreamRead;
 import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.api.system.FreePort;
+import io.quorate.raftqueue.api.trash.Trash;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -286,6 +287,10 @@ class StreamFilesTest {
     for (CompletableFuture<StreamRead> read : waiting) {
       assertThatThrownBy(() -> read.get(60, SECONDS)).hasMessageContaining("is deleted");
     }
+    Trash trash = cluster.broker(outside).trash();
+    await(() -> !trash.list(null, null, 60_000).join().entries().isEmpty());
+    assertThat(directoryOf(survivor)).exists();
+    trash.drop(trash.list(null, null, 60_000).join().entries()).get(60, SECONDS);
     await(() -> !Files.exists(directoryOf(survivor)));
   }
 

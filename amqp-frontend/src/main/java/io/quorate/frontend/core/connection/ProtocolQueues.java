@@ -76,6 +76,12 @@ public final class ProtocolQueues {
     return VhostOperations.delete(broker, queue, condition);
   }
 
+  /** The trash and the event name the user, who has asked for the deletion. */
+  public CompletableFuture<Long> delete(
+      QueueDefinition queue, DeleteCondition condition, String user) {
+    return VhostOperations.delete(broker, queue, condition, user);
+  }
+
   /** Deletes a queue without asking its leader, whose node may be lost. */
   public CompletableFuture<Boolean> evict(QueueDefinition queue) {
     return broker

@@ -100,25 +100,8 @@ public final class QueueTransformation {
     PublishOptions.Number number = PublishHeaders.readTransit(header);
     return number == null || !number.producer().startsWith(TransitQueue.UNTRANSFORMED)
         ? numbered
-        : withNumber(applySteps(steps, withNumber(numbered, null)), header);
-  }
-
-  private static Message withNumber(Message message, @Nullable Object number) {
-    BasicProperties properties = BasicFormat.properties(message);
-    Map<String, @Nullable Object> headers = new LinkedHashMap<>();
-    if (properties.headers() != null) {
-      headers.putAll(properties.headers());
-    }
-    if (number == null) {
-      headers.remove(PublishHeaders.TRANSIT);
-    } else {
-      headers.put(PublishHeaders.TRANSIT, number);
-    }
-    return message.toBuilder()
-        .setProperties(
-            UnsafeByteOperations.unsafeWrap(
-                ContentHeader.encode(PropertyEncoder.withHeaders(properties, headers))))
-        .build();
+        : PublishHeaders.withTransit(
+            applySteps(steps, PublishHeaders.withTransit(numbered, null)), header);
   }
 
   private Message applySteps(String steps, Message basic) {

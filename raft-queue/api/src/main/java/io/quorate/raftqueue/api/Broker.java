@@ -27,9 +27,11 @@ import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.api.message.Streams;
 import io.quorate.raftqueue.api.stats.MessageCounts;
 import io.quorate.raftqueue.api.stats.QueueStats;
+import io.quorate.raftqueue.api.trash.Trash;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -271,8 +273,16 @@ public interface Broker {
     completion.done(Outcome.REJECTED);
   }
 
-  /** Removes all ready messages; completes with their number. */
+  /** Removes all ready messages for ever; completes with their number. */
   CompletableFuture<Long> purge(QueueRef queue);
+
+  /**
+   * Returns a {@link #purge} for a queue and its transit queues, whose messages the {@link #trash}
+   * keeps as one entry of this user.
+   */
+  default Function<QueueRef, CompletableFuture<Long>> purgeToTrash(@Nullable String user) {
+    return this::purge;
+  }
 
   /**
    * Deletes a queue if the condition holds; refused with PRECONDITION_FAILED otherwise. Its leader
@@ -285,6 +295,17 @@ public interface Broker {
   default CompletableFuture<Long> delete(
       QueueRef queue, DeleteCondition condition, @Nullable String user) {
     return delete(queue, condition);
+  }
+
+  /** Unless the deletion is for ever, the {@link #trash} keeps the messages. */
+  default CompletableFuture<Long> delete(
+      QueueRef queue, DeleteCondition condition, @Nullable String user, boolean isForever) {
+    return delete(queue, condition, user);
+  }
+
+  /** What purges and deletions have removed. */
+  default Trash trash() {
+    throw new RefusedException(RefusedException.Reason.COMMAND_INVALID, "this broker has no trash");
   }
 
   /** Whether the queue was in the memory of a node that has been unreachable for 3 s. */

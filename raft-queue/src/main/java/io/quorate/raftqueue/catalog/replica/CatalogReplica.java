@@ -167,7 +167,7 @@ public final class CatalogReplica implements ReplicatedState {
     CompletableFuture<CatalogResult> future = new CompletableFuture<>();
     CatalogProposal proposal;
     try {
-      proposal = catalog.propose(change);
+      proposal = catalog.trashLabels().complete(catalog.propose(change), change, user);
     } catch (RefusedException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -415,7 +415,7 @@ public final class CatalogReplica implements ReplicatedState {
   }
 
   /** Reads a snapshot into a catalog. Returns the requests that were applied before it. */
-  private static AppliedRequests read(Path file, LocalCatalog target) throws IOException {
+  public static AppliedRequests read(Path file, LocalCatalog target) throws IOException {
     try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
       AppliedRequests requests = AppliedRequests.parseDelimitedFrom(in);
       if (requests == null) {

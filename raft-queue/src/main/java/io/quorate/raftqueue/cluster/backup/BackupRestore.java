@@ -39,8 +39,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
-import java.util.zip.CRC32C;
-import java.util.zip.CheckedInputStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -284,14 +282,8 @@ public final class BackupRestore {
   }
 
   private void copy(BackupFile file, Path target) throws IOException {
-    Path path = backup.resolve(file.getName());
-    CRC32C checksum = new CRC32C();
-    try (CheckedInputStream in = new CheckedInputStream(Files.newInputStream(path), checksum);
-        OutputStream out = Files.newOutputStream(target)) {
-      in.transferTo(out);
-    }
-    if ((int) checksum.getValue() != file.getChecksum()) {
-      throw new IOException("the file " + path + " is damaged: wrong checksum");
+    try (OutputStream out = Files.newOutputStream(target)) {
+      ManifestFile.verify(backup, file, out);
     }
     DurableFiles.forceFile(target);
   }

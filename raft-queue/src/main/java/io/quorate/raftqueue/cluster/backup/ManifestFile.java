@@ -1,13 +1,16 @@
 package io.quorate.raftqueue.cluster.backup;
 
 import com.google.protobuf.TextFormat;
+import io.quorate.log.v1.BackupFile;
 import io.quorate.log.v1.BackupManifest;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
 
 /**
  * The manifest of a backup as text. Its first line has the checksum of the other lines, because a
@@ -69,5 +72,18 @@ final class ManifestFile {
       throw new IOException(file + " is damaged: wrong checksum");
     }
     return manifest.build();
+  }
+
+  /** Passes on the content of a file of a backup, and then checks it against the manifest. */
+  static Path verify(Path backup, BackupFile file, OutputStream out) throws IOException {
+    Path path = backup.resolve(file.getName());
+    CRC32C checksum = new CRC32C();
+    try (CheckedInputStream in = new CheckedInputStream(Files.newInputStream(path), checksum)) {
+      in.transferTo(out);
+    }
+    if ((int) checksum.getValue() != file.getChecksum()) {
+      throw new IOException("the file " + path + " is damaged: wrong checksum");
+    }
+    return path;
   }
 }

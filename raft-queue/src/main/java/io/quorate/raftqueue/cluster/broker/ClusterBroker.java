@@ -5,6 +5,7 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Producer;
 import io.quorate.log.v1.Session;
 import io.quorate.log.v1.SetPaused;
+import io.quorate.log.v1.TrashLabel;
 import io.quorate.message.v1.Feedback;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
@@ -40,6 +41,7 @@ import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.api.message.Streams;
 import io.quorate.raftqueue.api.stats.MessageCounts;
 import io.quorate.raftqueue.api.stats.QueueStats;
+import io.quorate.raftqueue.api.trash.Trash;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.client.JoinedCompletion;
 import io.quorate.raftqueue.client.MovedQueues;
@@ -62,6 +64,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -90,6 +93,7 @@ public final class ClusterBroker implements Broker {
   private final PeerUsage usage;
   private final Committer committer;
   private final Streams streams;
+  private final Trash trash;
   private final MessageCounts messageCounts;
   private final CountedProgress catalogChanges = new CountedProgress();
   private final CountedProgress catalogReads = new CountedProgress();
@@ -112,8 +116,10 @@ public final class ClusterBroker implements Broker {
       Authenticator authenticator,
       PeerUsage usage,
       PublisherFlowControl flowControl,
-      Streams streams) {
+      Streams streams,
+      Trash trash) {
     this.streams = streams;
+    this.trash = trash;
     this.authenticator = authenticator;
     authenticator.onSlowCheck(passwordChecks::count);
     this.usage = usage;
@@ -432,11 +438,17 @@ public final class ClusterBroker implements Broker {
   @Override
   public CompletableFuture<Long> delete(
       QueueRef queue, DeleteCondition condition, @Nullable String user) {
-    return request(queue, client -> client.requests().delete(queue, condition, user))
+    return delete(queue, condition, user, false);
+  }
+
+  @Override
+  public CompletableFuture<Long> delete(
+      QueueRef queue, DeleteCondition condition, @Nullable String user, boolean isForever) {
+    return request(queue, client -> client.requests().delete(queue, condition, user, isForever))
         .handle(
             (stats, failure) -> {
               if (failure == null) {
-                return undefine(queue, stats.deadLetters() > 0, user)
+                return undefine(queue, stats.deadLetters() > 0, user, isForever)
                     .thenApply(done -> stats.ready());
               }
               boolean isGone = RefusedException.is(failure, Reason.NOT_FOUND);
@@ -446,7 +458,7 @@ public final class ClusterBroker implements Broker {
               // Stored letters outlive the settings that made them. An empty remnant deletes
               // itself.
               boolean mayOwe = queue.replicated() || makesLetters(queue);
-              return undefine(queue, !isGone && !isLost(queue) && mayOwe, user)
+              return undefine(queue, !isGone && !isLost(queue) && mayOwe, user, isForever)
                   .thenApply(done -> 0L);
             })
         .thenCompose(ready -> ready);
@@ -458,13 +470,13 @@ public final class ClusterBroker implements Broker {
   }
 
   private CompletableFuture<CatalogResult> undefine(
-      QueueRef queue, boolean mayOweLetters, @Nullable String user) {
+      QueueRef queue, boolean mayOweLetters, @Nullable String user, boolean isForever) {
     QueueDefinition definition = catalog().queue(queue.id());
     boolean leavesRemnant = mayOweLetters && definition != null && Remnant.isPossible(definition);
     return changeCatalog(
         leavesRemnant
-            ? new CatalogChange.LeaveRemnant(queue.id())
-            : new CatalogChange.DeleteQueue(queue.id()),
+            ? new CatalogChange.LeaveRemnant(queue.id(), isForever)
+            : new CatalogChange.DeleteQueue(queue.id(), isForever),
         user);
   }
 
@@ -502,6 +514,18 @@ public final class ClusterBroker implements Broker {
   @Override
   public CompletableFuture<Long> purge(QueueRef queue) {
     return request(queue, client -> client.requests().purge(queue));
+  }
+
+  @Override
+  public Function<QueueRef, CompletableFuture<Long>> purgeToTrash(@Nullable String user) {
+    LongFunction<@Nullable TrashLabel> labels = catalog.catalog().trashLabels().ofPurge(user);
+    return queue ->
+        request(queue, client -> client.requests().purge(queue, labels.apply(queue.id())));
+  }
+
+  @Override
+  public Trash trash() {
+    return trash;
   }
 
   private <T> CompletableFuture<T> request(

@@ -27,6 +27,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -139,16 +140,17 @@ public final class ReplicaCopies implements AutoCloseable {
    * copies.
    */
   public boolean isAboutToFit(int shard) {
-    long remaining = 0;
-    boolean isCopied = false;
-    for (ReplicaCopier copier : copiers.values()) {
-      Long bytes = copier.remainingBytes();
-      if (bytes != null) {
-        remaining += bytes;
-        isCopied |= copier.replica().shard() == shard;
-      }
-    }
-    return isCopied && remaining < parts.disk().roomForCopies();
+    ReplicaCopier copier = copiers.get(shard);
+    return copier != null
+        && copier.remainingBytes() != null
+        && remainingBytes() < parts.disk().roomForCopies();
+  }
+
+  /** What all copies to this node have yet to fetch. */
+  public long remainingBytes() {
+    return copiers.values().stream()
+        .mapToLong(copier -> Objects.requireNonNullElse(copier.remainingBytes(), 0L))
+        .sum();
   }
 
   /** A snapshot is installed. Returns those of its page files that the replica had before. */

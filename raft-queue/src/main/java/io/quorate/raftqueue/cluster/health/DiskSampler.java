@@ -52,6 +52,7 @@ public final class DiskSampler implements AutoCloseable {
   private final DiskForecaster forecaster = new DiskForecaster();
   private final Path directory;
   private final LongSupplier usableBytes;
+  private final LongSupplier trashBytes;
   private final DiskAlarm alarm;
   private final ShardReplicas replicas;
   private final Map<Integer, RaftGroup> groups;
@@ -66,12 +67,14 @@ public final class DiskSampler implements AutoCloseable {
   public DiskSampler(
       Path directory,
       LongSupplier usableBytes,
+      LongSupplier trashBytes,
       DiskAlarm alarm,
       ShardReplicas replicas,
       Map<Integer, RaftGroup> groups,
       DiskReports reports) {
     this.directory = directory;
     this.usableBytes = usableBytes;
+    this.trashBytes = trashBytes;
     this.alarm = alarm;
     this.replicas = replicas;
     this.groups = groups;
@@ -115,7 +118,9 @@ public final class DiskSampler implements AutoCloseable {
     }
     shards = measured;
     long nowMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
-    return new Sample(nowMs, alarm.bytesUntilAlarm(), alarm.isOn(), space, shards, caughtUp);
+    // The trash yields before the alarm.
+    long roomBytes = alarm.bytesUntilAlarm() + (alarm.isOn() ? 0 : trashBytes.getAsLong());
+    return new Sample(nowMs, roomBytes, alarm.isOn(), space, shards, caughtUp);
   }
 
   private boolean isCaughtUp(int shard) {

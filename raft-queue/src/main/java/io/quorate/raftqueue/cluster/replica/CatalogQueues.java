@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.cluster.replica;
 
+import io.quorate.log.v1.TrashLabel;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.NameRange;
 import io.quorate.raftqueue.api.catalog.QueueArgument;
@@ -121,6 +122,11 @@ public final class CatalogQueues implements QueueDefinitions {
   @Override
   public boolean isDeleted(long queueId) {
     return catalog.isDeleted(queueId);
+  }
+
+  @Override
+  public @Nullable TrashLabel tombstone(long queueId) {
+    return catalog.trashLabels().tombstone(queueId);
   }
 
   @Override

@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -241,7 +242,7 @@ public final class ShardStreams implements ReplicaStreams, Segments {
 
   static @Nullable StreamState stream(Applied applied, long streamId) {
     QueueState queue = applied.state().queue(streamId);
-    return queue == null ? null : queue.stream();
+    return queue == null ? applied.state().trash().streams().get(streamId) : queue.stream();
   }
 
   static @Nullable Segment segment(Applied applied, long streamId, long firstOffset) {
@@ -251,7 +252,9 @@ public final class ShardStreams implements ReplicaStreams, Segments {
   }
 
   static List<StreamState> streams(ShardState state) {
-    return List.copyOf(state.index().streams());
+    return Stream.concat(
+            state.index().streams().stream(), state.trash().streams().values().stream())
+        .toList();
   }
 
   /** On the event loop. */

@@ -8,6 +8,8 @@ import io.quorate.link.v1.CopyRequest;
 import io.quorate.link.v1.FromNode;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.stream.StreamCursor;
+import io.quorate.raftqueue.api.stream.StreamFilter;
 import io.quorate.raftqueue.api.stream.StreamRead;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
@@ -211,6 +213,20 @@ public final class StreamReplicas implements AutoCloseable {
     }
     ShardStreams own = shards.get(shard);
     return own == null ? noReplica(shard) : own.reads().read(query, () -> false);
+  }
+
+  /** Reads the next blocks from this node's replica, also those of a stream in the trash. */
+  public CompletableFuture<StreamRead> readOwn(int shard, long streamId, long offset) {
+    return readAt(
+        self(),
+        shard,
+        new Query(
+            streamId,
+            StreamCursor.atOffset(offset),
+            Query.MAX_BYTES,
+            StreamFilter.ALL,
+            BlocksQuery.Purpose.FETCH,
+            0));
   }
 
   private static <T> CompletableFuture<T> noReplica(int shard) {

@@ -1,8 +1,7 @@
 package io.quorate.raftqueue.queue.leader;
 
-import io.quorate.log.v1.DeleteQueue;
-import io.quorate.log.v1.Operation;
 import io.quorate.raftqueue.queue.leader.context.LeaderContext;
+import io.quorate.raftqueue.queue.leader.context.Operations;
 import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
 import io.quorate.raftqueue.queue.leader.handover.FrontendSessions;
 import io.quorate.raftqueue.queue.leader.lifecycle.QueueLeader;
@@ -125,8 +124,7 @@ final class QueueUpkeep {
     boolean isCreated =
         context.state().queue(id) != null || (queue != null && queue.deletion().isCreated());
     if (isCreated && queues.beginDeletion(id)) {
-      context.append(
-          Operation.newBuilder().setDeleteQueue(DeleteQueue.newBuilder().setQueueId(id)));
+      context.append(Operations.deletion(id, definitions));
     }
     remove(id);
   }

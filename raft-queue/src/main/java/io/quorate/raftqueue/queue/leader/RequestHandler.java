@@ -5,6 +5,7 @@ import io.quorate.link.v1.Request;
 import io.quorate.link.v1.StatsReply;
 import io.quorate.link.v1.StatsRequest;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.consumers.Consumer;
 import io.quorate.raftqueue.queue.leader.consumers.FrontendSession;
 import io.quorate.raftqueue.queue.leader.context.FailedDecisions;
@@ -94,6 +95,13 @@ final class RequestHandler {
     long queueId = request.getQueueId();
     if (queueId == 0 && request.hasStats()) {
       return stats(frontend, request.getId(), request.getStats());
+    }
+    if (request.hasTrash()) {
+      frontend.reply(
+          Reply.newBuilder()
+              .setId(request.getId())
+              .setTrash(TrashQueries.answer(context.state().trash(), request.getTrash())));
+      return true;
     }
     if (request.hasForwarded()) {
       queues.whenForwarded(queueId, () -> frontend.confirm(request.getId()));
@@ -198,6 +206,12 @@ final class RequestHandler {
               && queue.serve(frontend, request);
       case REDECLARE -> deletion.redeclare() && queue.serve(frontend, request);
       case DELETE -> deletion.serve(frontend, request);
+      case LAST_SEQUENCE -> {
+        QueueState state = queue.state();
+        long last = state == null ? 0 : state.lastSequence(request.getLastSequence());
+        frontend.reply(Reply.newBuilder().setId(request.getId()).setLastSequence(last));
+        yield true;
+      }
       default -> queue.serve(frontend, request);
     };
   }

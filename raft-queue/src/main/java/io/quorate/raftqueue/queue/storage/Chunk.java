@@ -85,8 +85,8 @@ final class Chunk {
     this.slots = new Object[INITIAL_CAPACITY];
   }
 
-  private Chunk(Chunk other) {
-    queue = other.queue;
+  private Chunk(Chunk other, QueueMessages owner) {
+    queue = owner;
     first = other.first;
     live = other.live.clone();
     slots = other.slots == EMPTY ? EMPTY : other.slots.clone();
@@ -113,7 +113,18 @@ final class Chunk {
 
   /** A copy that replaces it. */
   Chunk copy() {
-    return new Chunk(this);
+    return new Chunk(this, queue);
+  }
+
+  /**
+   * A copy that exists beside it. The reads, writes and repairs of this chunk do not concern it.
+   */
+  Chunk copyFor(QueueMessages owner) {
+    Chunk copy = new Chunk(this, owner);
+    copy.writing = false;
+    copy.reading = false;
+    copy.damaged = false;
+    return copy;
   }
 
   /** See {@link MessageStore#shed}. */

@@ -36,6 +36,9 @@ public enum Column {
   TTL_FROM,
   /** The time to which the queue's retry delay was added for {@link #READY_AT}. From level 3 on. */
   RETRY_FROM,
-  /** 1 if a later value has replaced a message that was not ready. From level 3 on. */
+  /**
+   * 1 if a later value has replaced a message that was not ready. From level 3 on. From level 4 on,
+   * -1 for a restored value, which is older than its position says.
+   */
   REPLACED
 }

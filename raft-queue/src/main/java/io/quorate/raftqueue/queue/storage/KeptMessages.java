@@ -3,6 +3,7 @@ package io.quorate.raftqueue.queue.storage;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,17 +18,20 @@ import java.util.Map;
 public record KeptMessages(Map<Long, List<Long>> ranges) {
   static KeptMessages of(Collection<QueueMessages> queues) {
     Map<Long, List<Long>> ranges = new HashMap<>();
-    for (QueueMessages queue : queues) {
-      for (Chunk chunk : queue.index().all()) {
-        List<Long> bounds = ranges.computeIfAbsent(queue.queueId(), id -> new ArrayList<>());
-        long from = chunk.first + chunk.next(0);
-        if (!bounds.isEmpty() && bounds.get(bounds.size() - 1) == from) {
-          bounds.remove(bounds.size() - 1);
-        } else {
-          bounds.add(from);
-        }
-        bounds.add(chunk.first + chunk.last() + 1);
+    List<Chunk> chunks = new ArrayList<>();
+    queues.forEach(queue -> chunks.addAll(queue.index().all()));
+    // The chunks of a queue can overlap with those of its entries in the trash.
+    chunks.sort(Comparator.comparingLong(chunk -> chunk.first + chunk.next(0)));
+    for (Chunk chunk : chunks) {
+      List<Long> bounds = ranges.computeIfAbsent(chunk.queue.queueId(), id -> new ArrayList<>());
+      long from = chunk.first + chunk.next(0);
+      long to = chunk.first + chunk.last() + 1;
+      if (!bounds.isEmpty() && bounds.get(bounds.size() - 1) >= from) {
+        to = Math.max(to, bounds.remove(bounds.size() - 1));
+      } else {
+        bounds.add(from);
       }
+      bounds.add(to);
     }
     return new KeptMessages(ranges);
   }

@@ -4,10 +4,13 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.digest.Digest;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,9 +30,18 @@ public final class MessageStore {
    */
   public record Content(Object message, int size) {}
 
+  /** No id of a queue is as high. */
+  private static final long FIRST_TRASH_KEY = 1L << 62;
+
+  /**
+   * Queues by their id, and entries of the trash by their number above {@link #FIRST_TRASH_KEY}.
+   */
   private final Map<Long, QueueMessages> queues = new HashMap<>();
+
   private final Totals totals = new Totals();
   private final ResidentQueues residentQueues = new ResidentQueues();
+  private final ResidentQueues residentTrash = new ResidentQueues();
+  private final Set<QueueMessages> trash = new LinkedHashSet<>();
   private final Pages pages;
   private final PageWriter writer;
   private final PageReader reader;
@@ -62,7 +74,7 @@ public final class MessageStore {
   // ---- queues
 
   public QueueMessages createQueue(long id, long nextPosition) {
-    QueueMessages queue = new QueueMessages(id, this, nextPosition);
+    QueueMessages queue = new QueueMessages(id, this, nextPosition, residentQueues);
     queues.put(id, queue);
     return queue;
   }
@@ -70,7 +82,32 @@ public final class MessageStore {
   public void deleteQueue(QueueMessages queue) {
     queue.delete();
     queues.remove(queue.queueId(), queue);
-    endRemoval(queue);
+    queue.endRemoval();
+  }
+
+  /**
+   * Creates the messages of an entry of the trash. They keep their queue's id and their positions,
+   * by which page records, copies and repairs know them.
+   */
+  public QueueMessages createTrash(long number, long queueId, long nextPosition) {
+    QueueMessages entry = new QueueMessages(queueId, this, nextPosition, residentTrash);
+    queues.put(FIRST_TRASH_KEY + number, entry);
+    trash.add(entry);
+    return entry;
+  }
+
+  public void deleteTrash(long number) {
+    QueueMessages entry = Objects.requireNonNull(queues.remove(FIRST_TRASH_KEY + number));
+    trash.remove(entry);
+    deleteQueue(entry);
+  }
+
+  /** The messages of a queue, followed by those that it has in the trash. */
+  public List<QueueMessages> partsOf(long queueId) {
+    return Stream.concat(
+            Stream.ofNullable(queues.get(queueId)),
+            trash.stream().filter(entry -> entry.queueId() == queueId))
+        .toList();
   }
 
   @Nullable QueueMessages queue(long id) {
@@ -98,7 +135,7 @@ public final class MessageStore {
   }
 
   void endRemoval(QueueMessages queue) {
-    residentQueues.update(queue);
+
     totals.mayHaveThinChunks = true;
     reader.onRemoved(queue);
   }
@@ -111,10 +148,6 @@ public final class MessageStore {
 
   Totals totals() {
     return totals;
-  }
-
-  ResidentQueues residentQueues() {
-    return residentQueues;
   }
 
   /** Checksum of the messages; the owner adds the rest of the state. */
@@ -164,6 +197,11 @@ public final class MessageStore {
 
   // ---- paging out
 
+  /** Whether the trash has messages in memory. {@link #pageOut} takes them first. */
+  public boolean hasResidentTrash() {
+    return !trash.isEmpty() && residentTrash.largest() != null;
+  }
+
   /**
    * Pages out a chunk of one of the largest queues in memory. The chunk is unloaded when it is
    * written.
@@ -181,7 +219,7 @@ public final class MessageStore {
   }
 
   private boolean pageOut(long sparedBytes, boolean now) {
-    QueueMessages queue = residentQueues.largest();
+    QueueMessages queue = (hasResidentTrash() ? residentTrash : residentQueues).largest();
     Chunk chunk = queue == null ? null : queue.nextToPageOut(sparedBytes);
     return queue != null && chunk != null && writer.pageOut(queue, chunk, now);
   }
@@ -357,8 +395,9 @@ public final class MessageStore {
    * @return positions without a message; the chunk stays damaged if there are any
    */
   public List<Long> repair(long queueId, long first, Map<Long, Message> messages) {
-    QueueMessages queue = queues.get(queueId);
-    return queue == null ? List.of() : reader.repair(queue, first, messages);
+    List<Long> missing = new ArrayList<>();
+    partsOf(queueId).forEach(part -> missing.addAll(reader.repair(part, first, messages)));
+    return missing;
   }
 
   /**
@@ -373,9 +412,6 @@ public final class MessageStore {
 
   /** Reads the page of a damaged chunk again. */
   public void retryDamaged(long queueId, long first) {
-    QueueMessages queue = queues.get(queueId);
-    if (queue != null) {
-      reader.retry(queue, first);
-    }
+    partsOf(queueId).forEach(part -> reader.retry(part, first));
   }
 }

@@ -19,6 +19,7 @@ public final class QueueMessages {
 
   private final long queueId;
   private final MessageStore store;
+  private final ResidentQueues residentQueues;
   private final Totals totals;
   private final MessageIndex index = new MessageIndex();
   private final long digestOfPosition;
@@ -38,7 +39,9 @@ public final class QueueMessages {
   /** First position of the chunk after which {@link PageReader#readAhead} has read last. */
   long readAheadFrom = -1;
 
-  QueueMessages(long queueId, MessageStore store, long nextPosition) {
+  QueueMessages(
+      long queueId, MessageStore store, long nextPosition, ResidentQueues residentQueues) {
+    this.residentQueues = residentQueues;
     this.queueId = queueId;
     this.store = store;
     this.totals = store.totals();
@@ -69,6 +72,18 @@ public final class QueueMessages {
   /** Bytes of bodies and properties of all messages. */
   public long payload() {
     return bytes - count * (Totals.MESSAGE_OVERHEAD + Totals.FLAG_BYTES);
+  }
+
+  /** Estimates what the messages take on disk. */
+  public long diskBytes() {
+    return payload() + Totals.RECORD_OVERHEAD * count;
+  }
+
+  /** Estimates the memory that it keeps when all is paged out. Looks at each chunk. */
+  public long indexBytes() {
+    return index.all().stream()
+        .mapToLong(chunk -> Totals.CHUNK_OVERHEAD + Totals.PAGE_OVERHEAD + chunk.keptBytes())
+        .sum();
   }
 
   public boolean has(long position) {
@@ -223,7 +238,7 @@ public final class QueueMessages {
 
   void addEvictable(long difference) {
     evictableBytes += difference;
-    store.residentQueues().update(this);
+    residentQueues.update(this);
   }
 
   // ---- changes by operations
@@ -268,15 +283,11 @@ public final class QueueMessages {
     totals.messages++;
     bytes += size;
     totals.bytes += size;
-    if (content instanceof SharedMessage shared) {
-      shared.addReference(totals);
-    } else {
-      totals.pageableBytes += size;
-    }
+    retainMemory(chunk, chunk.slot(position));
     addEvictable(size);
   }
 
-  /** Adds a paged chunk of a snapshot after the last. */
+  /** Adds a chunk of a snapshot, or the copy of a chunk, after the last. */
   void add(Chunk chunk) {
     index.add(chunk);
     totals.chunks++;
@@ -285,8 +296,37 @@ public final class QueueMessages {
     bytes += chunk.bytes;
     totals.bytes += chunk.bytes;
     totals.digest.add(chunk.digest);
-    totals.countPaged(chunk, 1);
-    Objects.requireNonNull(chunk.pages).retain(totals);
+    if (chunk.pages != null) {
+      chunk.pages.retain(totals);
+    }
+    if (!chunk.resident) {
+      totals.countPaged(chunk, 1);
+      return;
+    }
+    for (int slot = chunk.next(0); slot >= 0; slot = chunk.next(slot + 1)) {
+      retainMemory(chunk, slot);
+    }
+    addEvictable(chunk.bytes);
+  }
+
+  /**
+   * Takes what a {@link #purge} that keeps letters is about to remove from a queue. It shares the
+   * pages and the bodies, so it reads and writes nothing.
+   */
+  public void addPurgedOf(QueueMessages source, long upTo, NavigableSet<Long> except) {
+    for (Chunk original : source.index.all()) {
+      Chunk chunk = original.copyFor(this);
+      add(chunk);
+      if (!isWithin(chunk, upTo, except) || chunk.has(Column.DEAD_LETTER)) {
+        removeEach(
+            chunk, Long.MAX_VALUE, at -> at <= upTo && !except.contains(at) && !isDeadLetter(at));
+      }
+    }
+    endRemoval();
+  }
+
+  private static boolean isWithin(Chunk chunk, long upTo, NavigableSet<Long> except) {
+    return chunk.limit() - 1 <= upTo && except.subSet(chunk.first, chunk.limit()).isEmpty();
   }
 
   /** Removes a message; false if it is gone. {@link #endRemoval} has to follow. */
@@ -306,6 +346,7 @@ public final class QueueMessages {
 
   /** Ends an operation that removed messages. */
   public void endRemoval() {
+    residentQueues.update(this);
     store.endRemoval(this);
   }
 
@@ -340,6 +381,14 @@ public final class QueueMessages {
     totals.chunks--;
     totals.keptBytes -= chunk.keptBytes();
     releasePages(chunk);
+  }
+
+  private void retainMemory(Chunk resident, int slot) {
+    if (resident.content(slot) instanceof SharedMessage shared) {
+      shared.addReference(totals);
+    } else {
+      totals.pageableBytes += resident.size(slot);
+    }
   }
 
   private void releaseMemory(Chunk resident, int slot) {
@@ -404,8 +453,7 @@ public final class QueueMessages {
     Chunk chunk = index.fromOn(0);
     while (chunk != null && chunk.first <= upTo) {
       Chunk next = index.after(chunk.first);
-      boolean whole =
-          chunk.limit() - 1 <= upTo && except.subSet(chunk.first, chunk.limit()).isEmpty();
+      boolean whole = isWithin(chunk, upTo, except);
       boolean spares = keepsLetters && chunk.has(Column.DEAD_LETTER);
       if (whole && !spares && !chunk.reading && !chunk.writing && !chunk.hadShared) {
         removeWhole(chunk);

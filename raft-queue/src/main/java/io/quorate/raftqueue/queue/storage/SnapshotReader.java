@@ -36,8 +36,17 @@ public final class SnapshotReader {
   private Places<Page> pagedPlaces = new Places<>();
   private final Map<PageLocation, Page> sharedPages = new HashMap<>();
 
+  private @Nullable QueueMessages trashEntry;
+
   public SnapshotReader(MessageStore store) {
     this.store = store;
+  }
+
+  /**
+   * The following messages belong to an entry of the trash, and not to the queue that they name.
+   */
+  public void beginTrashEntry(QueueMessages entry) {
+    trashEntry = entry;
   }
 
   /**
@@ -82,7 +91,7 @@ public final class SnapshotReader {
   }
 
   private QueueMessages queue(long id) throws IOException {
-    QueueMessages queue = store.queue(id);
+    QueueMessages queue = trashEntry == null ? store.queue(id) : trashEntry;
     if (queue == null) {
       throw new IOException("invalid snapshot: messages of queue " + id + " precede the queue");
     }

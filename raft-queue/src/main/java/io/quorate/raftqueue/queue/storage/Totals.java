@@ -10,16 +10,16 @@ final class Totals {
   static final long MESSAGE_OVERHEAD = 256;
 
   /** About what a record has for each message beside its body and its properties. */
-  private static final long RECORD_OVERHEAD = 32;
+  static final long RECORD_OVERHEAD = 32;
 
   /** Bytes of the property flags, which no limit counts. */
   static final int FLAG_BYTES = 2;
 
   /** Bytes of memory that a paged chunk takes; measured. */
-  private static final long CHUNK_OVERHEAD = 256;
+  static final long CHUNK_OVERHEAD = 256;
 
   /** Bytes of memory that a {@link Page} takes with its extent. */
-  private static final long PAGE_OVERHEAD = 68;
+  static final long PAGE_OVERHEAD = 68;
 
   /** All messages, counted once for each queue. */
   long messages;

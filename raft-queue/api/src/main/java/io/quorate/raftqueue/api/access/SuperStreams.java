@@ -152,7 +152,7 @@ public final class SuperStreams {
   private CompletableFuture<?> remove(String name, List<QueueRef> streams) {
     return CompletableFuture.allOf(
             streams.stream()
-                .map(stream -> broker.delete(stream, DeleteCondition.NONE))
+                .map(stream -> broker.delete(stream, DeleteCondition.NONE, access.userName()))
                 .toArray(CompletableFuture<?>[]::new))
         .thenCompose(
             done -> broker.changeCatalog(new CatalogChange.DeleteExchange(vhost, name, false)));

@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -229,16 +230,28 @@ public final class VhostOperations {
 
   /** Completes with the number of removed messages. */
   public CompletableFuture<Long> purgeQueue(String name) {
-    return readableQueue(name).thenCompose(found -> ask(found, this::purge));
+    return purgeQueue(name, false);
+  }
+
+  /** Unless the purge is for ever, the trash keeps the messages. */
+  public CompletableFuture<Long> purgeQueue(String name, boolean isForever) {
+    Function<QueueRef, CompletableFuture<Long>> purge =
+        isForever ? broker::purge : broker.purgeToTrash(access.userName());
+    return readableQueue(name)
+        .thenCompose(
+            found -> ask(found, source -> purgeTransits(source, purge.apply(source.ref()), purge)));
   }
 
   /** The source goes first, or it would fill its transit queues again. */
-  private CompletableFuture<Long> purge(QueueDefinition source) {
-    CompletableFuture<Long> removed = broker.purge(source.ref());
+  private CompletableFuture<Long> purgeTransits(
+      QueueDefinition source,
+      CompletableFuture<Long> ofSource,
+      Function<QueueRef, CompletableFuture<Long>> purge) {
+    CompletableFuture<Long> removed = ofSource;
     for (QueueDefinition transit : broker.catalog().transitQueuesOf(source)) {
       removed =
           removed.thenCompose(
-              sum -> orIfDeleted(broker.purge(transit.ref()), 0L).thenApply(more -> sum + more));
+              sum -> orIfDeleted(purge.apply(transit.ref()), 0L).thenApply(more -> sum + more));
     }
     return removed;
   }
@@ -253,13 +266,25 @@ public final class VhostOperations {
 
   /** Completes with the number of ready messages; empty if there is no such queue. */
   public CompletableFuture<Optional<Long>> deleteQueue(String name, DeleteCondition condition) {
+    return deleteQueue(name, condition, false);
+  }
+
+  /** Unless the deletion is for ever, the trash keeps the messages. */
+  public CompletableFuture<Optional<Long>> deleteQueue(
+      String name, DeleteCondition condition, boolean isForever) {
     return deletableQueue(name)
         .thenCompose(
             found ->
                 found.isEmpty()
                     ? CompletableFuture.completedFuture(Optional.<Long>empty())
-                    : delete(broker, found.get(), condition, access.userName())
-                        .thenApply(Optional::of));
+                    : delete(found.get(), condition, isForever).thenApply(Optional::of));
+  }
+
+  /** Transit queues outlast their source, and would later take its messages into the trash. */
+  private CompletableFuture<Long> delete(
+      QueueDefinition queue, DeleteCondition condition, boolean isForever) {
+    CompletableFuture<Long> ready = delete(broker, queue, condition, access.userName(), isForever);
+    return isForever ? purgeTransits(queue, ready, broker::purge) : ready;
   }
 
   /** Deletes a queue without a check of rights. A refusal names the queue and the condition. */
@@ -271,6 +296,15 @@ public final class VhostOperations {
   /** With the user whom the event names. */
   public static CompletableFuture<Long> delete(
       Broker broker, QueueDefinition queue, DeleteCondition condition, @Nullable String user) {
+    return delete(broker, queue, condition, user, false);
+  }
+
+  private static CompletableFuture<Long> delete(
+      Broker broker,
+      QueueDefinition queue,
+      DeleteCondition condition,
+      @Nullable String user,
+      boolean isForever) {
     if (queue.role() == QueueRole.REMNANT) {
       return condition.ifEmpty()
           ? RefusedException.future(
@@ -285,7 +319,7 @@ public final class VhostOperations {
             ? requireNothingInTransit(broker, queue)
             : CompletableFuture.completedFuture(null);
     return checked
-        .thenCompose(empty -> broker.delete(queue.ref(), condition, user))
+        .thenCompose(empty -> broker.delete(queue.ref(), condition, user, isForever))
         .exceptionallyCompose(
             error ->
                 RefusedException.is(error, Reason.PRECONDITION_FAILED)

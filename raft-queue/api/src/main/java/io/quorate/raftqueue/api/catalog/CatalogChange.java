@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.api.catalog;
 
 import io.quorate.raftqueue.api.cluster.Membership;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -40,8 +41,28 @@ public sealed interface CatalogChange {
    */
   record PutQueueArguments(long id, Map<String, Object> arguments) implements CatalogChange {}
 
+  /** A deletion of queues, whose messages go to the trash. */
+  sealed interface Deletion extends CatalogChange {
+    /** Whether the messages are removed at once instead. The log has that in the verdict. */
+    default boolean isForever() {
+      return false;
+    }
+  }
+
+  /** Deletes the queue with this id. */
+  sealed interface QueueDeletion extends Deletion {
+    long id();
+  }
+
+  /** The shards have done with these deleted queues, so the trash needs their labels no more. */
+  record ForgetTombstones(List<Long> ids) implements CatalogChange {}
+
   /** Deletes the queue with this id, with its bindings; one that does not exist is no error. */
-  record DeleteQueue(long id) implements CatalogChange {}
+  record DeleteQueue(long id, boolean isForever) implements QueueDeletion {
+    public DeleteQueue(long id) {
+      this(id, false);
+    }
+  }
 
   /**
    * As {@link DeleteQueue}, for a queue that makes way for one of the same name that a client is
@@ -49,10 +70,14 @@ public sealed interface CatalogChange {
    * their last binding stay. That client has declared them again before, and is going to bind to
    * them.
    */
-  record DeleteReplacedQueue(long id) implements CatalogChange {}
+  record DeleteReplacedQueue(long id) implements QueueDeletion {}
 
   /** As {@link DeleteQueue}, but a {@link Remnant} stays. */
-  record LeaveRemnant(long id) implements CatalogChange {}
+  record LeaveRemnant(long id, boolean isForever) implements QueueDeletion {
+    public LeaveRemnant(long id) {
+      this(id, false);
+    }
+  }
 
   /**
    * Deletes a {@link Remnant}. Other deletions spare it: they were meant for the queue that it was.
@@ -130,7 +155,11 @@ public sealed interface CatalogChange {
    * Deletes a virtual host with all that is in it, and the permissions of users for it; one that
    * does not exist is no error.
    */
-  record DeleteVhost(String vhost) implements CatalogChange {}
+  record DeleteVhost(String vhost, boolean isForever) implements Deletion {
+    public DeleteVhost(String vhost) {
+      this(vhost, false);
+    }
+  }
 
   /**
    * Creates or replaces a user. Refused with PRECONDITION_FAILED if the user has another {@link

@@ -63,6 +63,12 @@ public record PolicyDefinition(
    */
   public static final String HISTORY_STREAM = "history-stream";
 
+  /**
+   * With false, purges and deletions remove the messages at once. An operator policy can have it
+   * too.
+   */
+  public static final String TRASH = "trash";
+
   /** Keys of queues that no row of {@link QueueArgument} marks as such. */
   private static final Set<String> OF_QUEUES_ONLY =
       Set.of(
@@ -87,6 +93,12 @@ public record PolicyDefinition(
       Comparator.comparingInt(PolicyDefinition::priority)
           .reversed()
           .thenComparing(PolicyDefinition::name);
+
+  /** Whether the value of a key is true or false. */
+  public static boolean isBoolean(String key) {
+    QueueArgument row = QueueArgument.find("x-" + key);
+    return row == null ? key.equals(TRASH) : row.validValues().type() == Boolean.class;
+  }
 
   /** Whether a policy with these keys passes over all classic and quorum queues. */
   public static boolean isForStreams(Set<String> keys) {

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.api.catalog;
 
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.EXPIRES_BY_POLICY;
+import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.GOES_TO_TRASH;
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.HAS_DEFAULT_TIMEOUT;
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.HAS_POLICIES;
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.IS_COUNTED;
@@ -55,7 +56,8 @@ public enum QueueRole {
   /** It ends a transit queue, and must last until the messages of that queue have returned. */
   END_MARKER(Rights.OWN, allBut(EXPIRES_BY_POLICY)),
   /** It is the {@link Remnant} of a deleted queue. */
-  REMNANT(Rights.SOURCE, allBut(IS_EXPORTED, IS_MIGRATED, MAY_BE_BOUND, MAY_BE_FILLED));
+  REMNANT(
+      Rights.SOURCE, allBut(IS_EXPORTED, IS_MIGRATED, MAY_BE_BOUND, MAY_BE_FILLED, GOES_TO_TRASH));
 
   /** What a role may allow. The manual calls the queues that are not listed internal. */
   public enum Rule {
@@ -89,13 +91,16 @@ public enum QueueRole {
     MAY_BE_FILLED,
     /** A repair can take messages out of the queue. */
     MAY_BE_REPAIRED,
+
     /** The queue can move to another shard. */
     MAY_BE_MOVED,
     /**
      * The queue's dead letters outlast its deletion. The broker deletes its own queues to take
      * their letters back, such as a will.
      */
-    LEAVES_REMNANT
+    LEAVES_REMNANT,
+    /** The trash keeps its messages after a purge or a deletion. */
+    GOES_TO_TRASH
   }
 
   /** Which rights a user needs, beside those for the name of the queue. */

@@ -59,4 +59,9 @@ public interface DeadLetterFormat {
   default Message lateCopy(Message will) {
     return will;
   }
+
+  /** A message of a transit queue as its source had it. */
+  default Message withoutTransit(Message numbered) {
+    return numbered;
+  }
 }

@@ -5,6 +5,7 @@ import io.quorate.message.v1.Message;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
@@ -128,6 +129,11 @@ public final class Block implements StreamBlock {
 
     public int dataCrc() {
       return dataCrc;
+    }
+
+    /** Empty if no record has a filter value. */
+    public List<Integer> filterHashes() {
+      return Arrays.stream(filterHashes).boxed().toList();
     }
 
     /** Whether a reader with this filter wants the block. */

@@ -1,7 +1,9 @@
 package io.quorate.raftqueue.queue.leader.context;
 
+import io.quorate.log.v1.DeleteQueue;
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Operation;
+import io.quorate.log.v1.TrashLabel;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.queue.Holds;
 import java.util.List;
@@ -50,5 +52,12 @@ public final class Operations {
   public static boolean frees(DeliveredMessages ack, QueueSettings settings) {
     return Holds.isWithdrawal(ack)
         || (ack.getRejected() ? settings.deadLetterExchange() : settings.historyStream()) == null;
+  }
+
+  /** Removes a queue from the shard, after its definition. */
+  public static Operation.Builder deletion(long queueId, QueueDefinitions definitions) {
+    DeleteQueue.Builder delete = DeleteQueue.newBuilder().setQueueId(queueId);
+    TrashLabel label = definitions.tombstone(queueId);
+    return Operation.newBuilder().setDeleteQueue(label == null ? delete : delete.setLabel(label));
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.leader.context;
 
+import io.quorate.log.v1.TrashLabel;
 import io.quorate.raftqueue.api.catalog.NameRange;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
@@ -85,6 +86,11 @@ public interface QueueDefinitions {
    * @param user whom the event of the deletion names; null for the broker itself
    */
   void delete(long queueId, @Nullable String user);
+
+  /** The label under which the messages of a deleted queue go to the trash; null if they do not. */
+  default @Nullable TrashLabel tombstone(long queueId) {
+    return null;
+  }
 
   /** Null where queues do not move. */
   default @Nullable MoveContext moves() {

@@ -6,6 +6,7 @@ import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.LetterRoute;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Purge;
+import io.quorate.log.v1.TrashLabel;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.leader.consumers.FrontendSession;
@@ -159,9 +160,24 @@ public final class Removals {
           .addAllExceptPositions(queue.states.unacked().positions().toList())
           .setRequest(client.frontend().idInLog(client.request()));
     }
+    TrashLabel label = labelOf(asker);
+    if (label != null) {
+      purge.setLabel(label);
+    }
     Operation operation = Operation.newBuilder().setPurge(purge).build();
     isPurging = fits(operation);
     return operation;
+  }
+
+  /**
+   * Null unless the messages go to the trash. The broker purges only the remnant of a deleted
+   * queue.
+   */
+  private @Nullable TrashLabel labelOf(Asker asker) {
+    if (asker instanceof ByRequest client) {
+      return client.request().hasLabel() ? client.request().getLabel() : null;
+    }
+    return queue.context.definitions().tombstone(queue.id());
   }
 
   /** A purge lists all unacknowledged messages, so it can be too large for the log. */

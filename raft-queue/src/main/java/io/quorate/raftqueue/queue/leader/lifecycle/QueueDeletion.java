@@ -5,10 +5,12 @@ import io.quorate.link.v1.Reply;
 import io.quorate.link.v1.Request;
 import io.quorate.link.v1.StatsReply;
 import io.quorate.log.v1.CloseQueue;
+import io.quorate.log.v1.Disposal;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.SetHadConsumer;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.Remnant;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.consumers.FrontendSession;
@@ -181,7 +183,7 @@ public final class QueueDeletion {
       QueueState state = queue.state();
       long next = state == null ? 1 : state.nextPosition();
       close(
-          delete.hasUser() ? delete.getUser() : null,
+          disposalOf(delete),
           CloseQueue.newBuilder()
               .setIfNextPosition(delete.getIfEmpty() ? next : 0)
               .setRequest(frontend.idInLog(request))
@@ -221,8 +223,20 @@ public final class QueueDeletion {
     return requester;
   }
 
-  private void close(@Nullable String user, CloseQueue.Builder close) {
-    requester = user;
+  private static Disposal.Builder disposalOf(DeleteRequest delete) {
+    Disposal.Builder disposal =
+        Disposal.newBuilder()
+            .setCause(
+                delete.getIfHadConsumer() ? Disposal.Cause.AUTO_DELETED : Disposal.Cause.DELETED)
+            .setIsForever(delete.getIsForever());
+    return delete.hasUser() ? disposal.setUser(delete.getUser()) : disposal;
+  }
+
+  private void close(Disposal.Builder disposal, CloseQueue.Builder close) {
+    requester = disposal.hasUser() ? disposal.getUser() : null;
+    if (definitions.level() >= Release.LEVEL_4) {
+      close.setDisposal(disposal);
+    }
     closing = true;
     createIfMissing();
     context.append(Operation.newBuilder().setCloseQueue(close.setQueueId(queue.id())));
@@ -236,7 +250,7 @@ public final class QueueDeletion {
   /** A remnant is empty. */
   public void closeRemnant() {
     if (queue.admits(Act.CLOSE) && queue.beginTurn().requireLease()) {
-      close(null, CloseQueue.newBuilder());
+      close(Disposal.newBuilder(), CloseQueue.newBuilder());
     }
   }
 
@@ -303,7 +317,9 @@ public final class QueueDeletion {
       reviewLater();
     } else {
       due.remove(occasion);
-      close(null, CloseQueue.newBuilder());
+      Disposal.Cause cause =
+          occasion == Occasion.EXPIRED ? Disposal.Cause.EXPIRED : Disposal.Cause.AUTO_DELETED;
+      close(Disposal.newBuilder().setCause(cause), CloseQueue.newBuilder());
     }
   }
 

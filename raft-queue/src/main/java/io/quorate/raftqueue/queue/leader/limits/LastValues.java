@@ -88,19 +88,34 @@ public final class LastValues {
     }
     if (!known.delayed.isEmpty()) {
       Value own = new Value(key, position);
-      known.delayed.remove(own);
+      if (known.delayed.remove(own) && !messages.has(known.last.getOrDefault(key, position))) {
+        known.last.remove(
+            key); // only a restored value can have come later without replacing this one
+      }
       SortedSet<Value> earlier = known.delayed.subSet(new Value(key, 0), own);
-      earlier.forEach(value -> replaced.add(value.position()));
-      earlier.clear();
+      List<Value> outdated =
+          earlier.stream().filter(value -> !isOlder(messages, position, value.position())).toList();
+      outdated.forEach(value -> replaced.add(value.position()));
+      outdated.forEach(earlier::remove);
     }
     if (isReplaced(messages, position)) {
       replaced.add(position);
       return;
     }
     Long other = known.last.put(key, position);
-    if (other != null && other < position) {
+    if (other != null && other != position) {
       replaced.add(other);
     }
+  }
+
+  /**
+   * A restored value is older than each other one that the queue still has, whatever its position.
+   */
+  private static boolean isOlder(QueueMessages messages, long position, long other) {
+    boolean isRestored = messages.value(Column.REPLACED, position) < 0;
+    return messages.has(other) && isRestored != (messages.value(Column.REPLACED, other) < 0)
+        ? isRestored
+        : position < other;
   }
 
   /** Whether the queue has a message with the same routing key. */
@@ -112,9 +127,12 @@ public final class LastValues {
 
   public boolean isReplaced(QueueMessages messages, long position) {
     Keys known = keys;
-    return messages.value(Column.REPLACED, position) != 0
+    return messages.value(Column.REPLACED, position) > 0
         || (known != null
-            && known.last.getOrDefault(messages.value(Column.KEY, position), position) > position);
+            && isOlder(
+                messages,
+                position,
+                known.last.getOrDefault(messages.value(Column.KEY, position), position)));
   }
 
   /** Begins or ends to follow the keys, as the settings say. */
@@ -140,7 +158,7 @@ public final class LastValues {
     List<Long> away =
         replaced.stream()
             .filter(at -> messages.has(at) && !queue.messages().isReady(at))
-            .filter(at -> messages.value(Column.REPLACED, at) == 0)
+            .filter(at -> messages.value(Column.REPLACED, at) <= 0)
             .toList();
     replaced.removeIf(at -> !queue.messages().isReady(at));
     for (int from = 0; from < away.size(); from += MessageSize.MAX_POSITIONS) {

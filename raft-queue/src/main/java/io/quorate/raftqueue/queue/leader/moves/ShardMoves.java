@@ -1,7 +1,6 @@
 package io.quorate.raftqueue.queue.leader.moves;
 
 import io.quorate.link.v1.QueueHandover;
-import io.quorate.log.v1.DeleteQueue;
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.MoveRecord;
 import io.quorate.log.v1.Operation;
@@ -15,6 +14,7 @@ import io.quorate.raftqueue.queue.Moves;
 import io.quorate.raftqueue.queue.leader.consumers.FrontendSession;
 import io.quorate.raftqueue.queue.leader.context.LeaderContext;
 import io.quorate.raftqueue.queue.leader.context.MoveContext;
+import io.quorate.raftqueue.queue.leader.context.Operations;
 import io.quorate.raftqueue.queue.leader.fifo.FifoLeader;
 import io.quorate.raftqueue.queue.leader.handover.FrontendSessions;
 import io.quorate.raftqueue.queue.leader.lifecycle.QueueLeaders;
@@ -141,8 +141,7 @@ public final class ShardMoves {
       stopDeparture(id);
       if (records.has(id) && node.places().isDeleted(id)) {
         arrived.end(id);
-        context.append(
-            Operation.newBuilder().setDeleteQueue(DeleteQueue.newBuilder().setQueueId(id)));
+        context.append(Operations.deletion(id, context.definitions()));
       }
       return;
     }

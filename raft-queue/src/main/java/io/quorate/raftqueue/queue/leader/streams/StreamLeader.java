@@ -185,7 +185,15 @@ public final class StreamLeader extends ScheduledQueue
                       ? StatsReply.getDefaultInstance() // none has messages
                       : statistics.inDetail()));
       case DRAIN, ROOM -> frontend.confirm(request.getId());
-      case GET, PURGE, PEEK, DELETE, FORWARDED, LAST_DELIVERIES, KIND_NOT_SET ->
+      case GET,
+          PURGE,
+          PEEK,
+          DELETE,
+          FORWARDED,
+          LAST_DELIVERIES,
+          TRASH,
+          LAST_SEQUENCE,
+          KIND_NOT_SET ->
           frontend.refuse(
               request.getId(), Reason.PRECONDITION_FAILED, "expected a queue, got a stream");
     }

@@ -1,0 +1,89 @@
+package io.quorate.raftqueue.api.trash;
+
+import io.quorate.raftqueue.api.failure.RefusedException;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What one purge or deletion has removed. Times are in milliseconds since 1970.
+ *
+ * @param parts what the shards keep of the transit queues and of the queue, in the order of their
+ *     messages
+ * @param vhostId tells its virtual host from a later one of the same name
+ * @param user empty for the operator, and null for the broker
+ * @param messages how many it began with
+ * @param remaining how many it still has
+ * @param bytes about what these take on the disk of each replica
+ * @param target the queue of the latest restore; empty without one
+ * @param note why a restore waits or has stopped, or why the entry has yielded; else empty
+ */
+public record TrashEntry(
+    Id id,
+    List<Id> parts,
+    SavedQueue queue,
+    long vhostId,
+    Cause cause,
+    @Nullable String user,
+    long timeMs,
+    long expiresMs,
+    long messages,
+    long restored,
+    long remaining,
+    long bytes,
+    State state,
+    String target,
+    String note) {
+
+  /** Users write it as the shard, a dash and the number. */
+  public record Id(int shard, long number) {
+    private static final Pattern TEXT = Pattern.compile("([0-9]{1,9})-([0-9]{1,18})");
+
+    /** Throws {@link RefusedException} for any other text. */
+    public static Id parse(String text) {
+      Matcher parts = TEXT.matcher(text);
+      if (!parts.matches()) {
+        throw new RefusedException(
+            RefusedException.Reason.COMMAND_INVALID,
+            "invalid id of an entry: expected one such as 2-17, got '" + text + "'");
+      }
+      return new Id(Integer.parseInt(parts.group(1)), Long.parseLong(parts.group(2)));
+    }
+
+    /** The same refusal hides an entry from a user who may not know of it. */
+    public RefusedException notFound() {
+      return new RefusedException(
+          RefusedException.Reason.NOT_FOUND, "the trash has no entry " + this);
+    }
+
+    @Override
+    public String toString() {
+      return shard + "-" + number;
+    }
+  }
+
+  public enum Cause {
+    DELETED,
+    PURGED,
+    EXPIRED,
+    AUTO_DELETED,
+    VHOST_DELETED
+  }
+
+  public enum State {
+    KEPT,
+    RESTORING,
+    RESTORED,
+    /** Its remaining messages were removed to make room. */
+    YIELDED
+  }
+
+  public String vhost() {
+    return queue.definition().vhost();
+  }
+
+  public String name() {
+    return queue.definition().name();
+  }
+}

@@ -1,0 +1,147 @@
+package io.quorate.raftqueue.catalog;
+
+import io.quorate.log.v1.CatalogProposal;
+import io.quorate.log.v1.Disposal;
+import io.quorate.log.v1.TrashLabel;
+import io.quorate.log.v1.TrashVerdict;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.cluster.Release;
+import io.quorate.raftqueue.api.trash.SavedQueue;
+import io.quorate.raftqueue.catalog.routing.QueueDestination;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a purge or a deletion leaves its messages in the trash. The node that requests it
+ * decides, because it knows the user, and no replica may apply an entry by a setting. Thread-safe.
+ */
+public final class TrashLabels {
+
+  private final LocalCatalog catalog;
+
+  /** Null while the trash is off. */
+  private volatile @Nullable LongSupplier clockMs;
+
+  TrashLabels(LocalCatalog catalog) {
+    this.catalog = catalog;
+  }
+
+  /** Turns the trash on, with the clock of the cluster. */
+  public void enable(LongSupplier clock) {
+    clockMs = clock;
+  }
+
+  /** Whether all nodes know the trash. */
+  public boolean isSupported() {
+    return catalog.membership().level() >= Release.LEVEL_4;
+  }
+
+  /** Why the messages of a queue do not go to the trash; null if they do. */
+  public @Nullable String whyNotKept(QueueDefinition queue) {
+    if (clockMs == null) {
+      return "the trash is off";
+    } else if (!isSupported()) {
+      return "the trash begins with 'quorate cluster upgrade'";
+    } else if (!queue.ref().replicated()) {
+      return "the trash keeps only replicated queues";
+    } else if (!queue.has(QueueRole.Rule.GOES_TO_TRASH)) {
+      return "the trash keeps no queue of the broker itself";
+    }
+    QueueDefinition owner = catalog.read(state -> Tombstones.ownerOf(queue, state));
+    return isOff(catalog.policy(owner, false)) || isOff(catalog.policy(owner, true))
+        ? "a policy turns the trash off for this queue"
+        : null;
+  }
+
+  private static boolean isOff(@Nullable PolicyDefinition policy) {
+    return policy != null && Boolean.FALSE.equals(policy.settings().get(PolicyDefinition.TRASH));
+  }
+
+  /**
+   * Gives each queue of one purge its label, or null if its messages do not go to the trash. Their
+   * common time makes them one entry.
+   */
+  public LongFunction<@Nullable TrashLabel> ofPurge(@Nullable String user) {
+    LongSupplier clock = clockMs;
+    long timeMs = clock == null ? 0 : clock.getAsLong();
+    return queueId ->
+        catalog.<@Nullable TrashLabel>read(
+            state -> {
+              QueueDestination queue = state.queues().get(queueId);
+              return queue == null || whyNotKept(queue.definition()) != null
+                  ? null
+                  : Tombstones.label(queue, disposal(Disposal.Cause.PURGED, user), timeMs, state);
+            });
+  }
+
+  /** The definition and the bindings of a queue, for the catalog of a backup. */
+  public TrashLabel describe(long queueId) {
+    return catalog.read(
+        state ->
+            Tombstones.label(
+                Objects.requireNonNull(state.queues().get(queueId)),
+                Disposal.getDefaultInstance(),
+                0,
+                state));
+  }
+
+  /** Adds to the verdict on a deletion which of its queues go to the trash. */
+  public CatalogProposal complete(
+      CatalogProposal proposal, CatalogChange change, @Nullable String user) {
+    LongSupplier clock = clockMs;
+    if (clock == null
+        || !isSupported()
+        || !(change instanceof CatalogChange.Deletion deletion)
+        || deletion.isForever()) {
+      return proposal;
+    }
+    Disposal.Cause cause =
+        change instanceof CatalogChange.DeleteVhost
+            ? Disposal.Cause.VHOST_DELETED
+            : Disposal.Cause.DELETED;
+    TrashVerdict.Builder verdict =
+        TrashVerdict.newBuilder().setDisposal(disposal(cause, user)).setTimeMs(clock.getAsLong());
+    for (QueueDestination queue : catalog.read(state -> Tombstones.deletedBy(change, state))) {
+      if (whyNotKept(queue.definition()) != null) {
+        verdict.addErasedQueueIds(queue.definition().ref().id());
+      }
+    }
+    return proposal.toBuilder()
+        .setVerdict(proposal.getVerdict().toBuilder().setTrash(verdict))
+        .build();
+  }
+
+  private static Disposal disposal(Disposal.Cause cause, @Nullable String user) {
+    Disposal.Builder disposal = Disposal.newBuilder().setCause(cause);
+    return (user == null ? disposal : disposal.setUser(user)).build();
+  }
+
+  /** See {@link Tombstones}. */
+  public @Nullable TrashLabel tombstone(long queueId) {
+    return catalog.<@Nullable TrashLabel>read(state -> state.tombstones().get(queueId));
+  }
+
+  /** All {@link Tombstones}, the oldest first. */
+  public List<TrashLabel> tombstones() {
+    return catalog.read(state -> List.copyOf(state.tombstones().all()));
+  }
+
+  /** The queue in which the messages were, which can be a transit queue. */
+  public static QueueDefinition holderOf(TrashLabel label) {
+    return DefinitionCodec.decode(label.getQueue());
+  }
+
+  /** The queue to which the messages belong. */
+  public static SavedQueue decode(TrashLabel label) {
+    return new SavedQueue(
+        DefinitionCodec.decode(label.hasSource() ? label.getSource() : label.getQueue()),
+        label.getBindingsList().stream().map(DefinitionCodec::decode).toList(),
+        label.getBindingCount());
+  }
+}

@@ -1,0 +1,224 @@
+package io.quorate.raftqueue.cluster.backup;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.quorate.log.v1.BackupGroup;
+import io.quorate.log.v1.BackupManifest;
+import io.quorate.message.v1.SavedPart;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.stream.Block;
+import io.quorate.raftqueue.catalog.LocalCatalog;
+import io.quorate.raftqueue.catalog.replica.CatalogReplica;
+import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.ShardState;
+import io.quorate.raftqueue.queue.saved.SavedParts;
+import io.quorate.raftqueue.queue.storage.Column;
+import io.quorate.raftqueue.queue.storage.KeptMessages;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
+import io.quorate.raftqueue.queue.storage.disk.ReadOnlyPages;
+import io.quorate.raftqueue.raft.RaftGroup;
+import io.quorate.raftqueue.shard.ShardSnapshot;
+import io.quorate.raftqueue.stream.Segment;
+import io.quorate.raftqueue.stream.StreamState;
+import io.quorate.raftqueue.stream.disk.DiskSegments;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads single queues from the directory of a backup, and needs no node. It holds one shard in
+ * memory at a time. For one thread.
+ */
+public final class BackupQueues {
+
+  /**
+   * A queue in the backup.
+   *
+   * @param group has its messages; null if it never had any
+   * @param lastPosition no message has a higher position
+   */
+  public record Listed(
+      QueueDefinition definition,
+      @Nullable BackupGroup group,
+      long messages,
+      long bytes,
+      long lastPosition) {}
+
+  /** The messages of one queue. */
+  public interface Reader {
+    /** Returns those that follow a position, and none at the end. */
+    SavedPart read(long after) throws IOException;
+  }
+
+  private static final long MAX_UNWANTED_BYTES = 8 << 20;
+
+  private final Path directory;
+  private final BackupManifest manifest;
+  private final LocalCatalog catalog = new LocalCatalog(queue -> {});
+
+  /** Fails with a text for the user if the backup is incomplete or damaged. */
+  public BackupQueues(Path directory) throws IOException {
+    this.directory = directory;
+    this.manifest = ManifestFile.read(directory);
+    for (BackupGroup group : manifest.getGroupsList()) {
+      if (group.getGroup() == RaftGroup.CATALOG) {
+        CatalogReplica.read(stateFile(group), catalog);
+      }
+    }
+  }
+
+  /** It differs for each queue of each backup. */
+  public String sourceOf(Listed queue) {
+    return manifest.getId() + "/" + queue.definition().ref().id();
+  }
+
+  /** The definition and the bindings, as {@code Trash.decode} reads them. */
+  public ByteString labelOf(Listed queue) {
+    return catalog.trashLabels().describe(queue.definition().ref().id()).toByteString();
+  }
+
+  /** The queues that the trash would keep too, by virtual host and name. */
+  public List<Listed> list() throws IOException {
+    Map<Long, Listed> queues = new HashMap<>();
+    for (QueueDefinition queue : catalog.queues()) {
+      if (queue.ref().replicated() && queue.has(QueueRole.Rule.GOES_TO_TRASH)) {
+        queues.put(queue.ref().id(), new Listed(queue, null, 0, 0, 0));
+      }
+    }
+    for (BackupGroup group : manifest.getGroupsList()) {
+      if (group.getGroup() != RaftGroup.CATALOG) {
+        ShardState state = readState(group, Map.of());
+        queues.replaceAll(
+            (id, known) -> {
+              QueueState found = known.group() == null ? find(state, id) : state.queue(id);
+              return found == null ? known : describe(known.definition(), group, found);
+            });
+      }
+    }
+    return queues.values().stream()
+        .sorted(
+            Comparator.comparing(
+                Listed::definition,
+                Comparator.comparing(QueueDefinition::vhost).thenComparing(QueueDefinition::name)))
+        .toList();
+  }
+
+  /** A queue that moves is sealed in its old shard before the new one opens it. */
+  private static @Nullable QueueState find(ShardState state, long id) {
+    return state.moves().of(id).getIsSealed() ? state.moves().copy(id) : state.queue(id);
+  }
+
+  private static Listed describe(QueueDefinition definition, BackupGroup group, QueueState queue) {
+    QueueMessages messages = queue.messages();
+    AtomicLong letters = new AtomicLong();
+    for (long chunk : messages.chunksWith(Column.DEAD_LETTER)) {
+      messages.forEachValue(
+          chunk, Column.DEAD_LETTER, (position, value) -> letters.incrementAndGet());
+    }
+    StreamState stream = queue.stream();
+    return new Listed(
+        definition,
+        group,
+        queue.length() - letters.get(),
+        stream == null ? messages.diskBytes() : stream.bytes(),
+        queue.nextPosition() - 1);
+  }
+
+  public Reader open(Listed listed) throws IOException {
+    BackupGroup group = listed.group();
+    if (group == null) {
+      return after -> SavedPart.getDefaultInstance();
+    }
+    long id = listed.definition().ref().id();
+    ShardState state = readState(group, Map.of(id, List.of(0L, Long.MAX_VALUE)));
+    QueueState queue = Objects.requireNonNull(find(state, id));
+    StreamState stream = queue.stream();
+    if (stream != null) {
+      return new SegmentReader(stream, besideState(group, BackupSegments.DIRECTORY));
+    }
+    SavedParts.OfQueue saved =
+        new SavedParts.OfQueue(
+            state.store(),
+            queue.messages(),
+            listed.definition(),
+            Instant.parse(manifest.getTime()).toEpochMilli());
+    return after -> {
+      try {
+        return saved.read(after, SavedParts.MAX_MESSAGES).join();
+      } catch (CompletionException e) {
+        throw new IOException(RefusedException.cause(e).getMessage(), e);
+      }
+    };
+  }
+
+  /**
+   * A node has more memory than the command line, so only the wanted messages keep their bodies.
+   */
+  private ShardState readState(BackupGroup group, Map<Long, List<Long>> wanted) throws IOException {
+    AtomicLong neededBytes = new AtomicLong();
+    Consumer<ShardState> shed =
+        state -> {
+          if (state.store().pageableBytes() > neededBytes.get() + MAX_UNWANTED_BYTES) {
+            state.store().shed(new KeptMessages(wanted));
+            neededBytes.set(state.store().pageableBytes());
+          }
+        };
+    try (InputStream in = new BufferedInputStream(Files.newInputStream(stateFile(group)))) {
+      return ShardSnapshot.read(
+          in, new ReadOnlyPages(besideState(group, BackupPages.DIRECTORY)), shed);
+    }
+  }
+
+  private Path stateFile(BackupGroup group) throws IOException {
+    return ManifestFile.verify(directory, group.getFiles(0), OutputStream.nullOutputStream());
+  }
+
+  private Path besideState(BackupGroup group, String name) {
+    return directory.resolve(group.getFiles(0).getName()).resolveSibling(name);
+  }
+
+  private static final class SegmentReader implements Reader {
+    private final StreamState stream;
+    private final Path segments;
+    private @Nullable Segment loaded;
+    private List<Block> blocks = List.of();
+
+    SegmentReader(StreamState stream, Path segments) {
+      this.stream = stream;
+      this.segments = segments;
+    }
+
+    @Override
+    public SavedPart read(long after) throws IOException {
+      long offset = Math.max(after, stream.firstOffset());
+      Segment segment = stream.segmentFrom(offset);
+      if (segment == null) {
+        return SavedPart.getDefaultInstance();
+      }
+      if (!segment.equals(loaded)) {
+        Path file = segments.resolve(DiskSegments.name(stream.id(), segment.firstOffset()));
+        if (!DiskSegments.isIntact(file, segment)) {
+          throw new IOException("the file " + file + " is missing or damaged");
+        }
+        blocks = Block.readAll(UnsafeByteOperations.unsafeWrap(Files.readAllBytes(file)));
+        loaded = segment;
+      }
+      return SavedParts.ofBlocks(blocks, offset);
+    }
+  }
+}

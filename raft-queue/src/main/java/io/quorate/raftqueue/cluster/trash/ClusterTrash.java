@@ -1,0 +1,257 @@
+package io.quorate.raftqueue.cluster.trash;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.quorate.link.v1.TrashQuery;
+import io.quorate.log.v1.TrashChange;
+import io.quorate.log.v1.TrashLabel;
+import io.quorate.log.v1.TrashRestore;
+import io.quorate.log.v1.TrashSummary;
+import io.quorate.message.v1.SavedPart;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.trash.SavedQueue;
+import io.quorate.raftqueue.api.trash.Trash;
+import io.quorate.raftqueue.api.trash.TrashEntry;
+import io.quorate.raftqueue.catalog.TrashLabels;
+import io.quorate.raftqueue.client.ShardClient;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The {@link Trash} of a node, and its periodic work. */
+public final class ClusterTrash implements Trash, AutoCloseable {
+
+  private static final Comparator<TrashEntry> LATEST_FIRST =
+      Comparator.comparingLong(TrashEntry::timeMs)
+          .thenComparingLong(entry -> entry.id().number())
+          .reversed();
+
+  private static final long PARTS_WAIT_MS = 5_000;
+
+  private final NodeParts node;
+  private final TrashLabels labels;
+  private final TrashClient client;
+  private final TrashRoom room;
+  private final TrashKeeper keeper;
+  private final Restorer restorer;
+  private final TombstoneSweeper sweeper;
+
+  public ClusterTrash(NodeParts node, Map<Integer, ShardClient> clients, TrashRoom room) {
+    this.node = node;
+    this.labels = node.catalog().trashLabels();
+    this.client = new TrashClient(clients);
+    this.room = room;
+    this.keeper = new TrashKeeper(node, client, room);
+    this.restorer = new Restorer(node, client);
+    this.sweeper = new TombstoneSweeper(node);
+    if (node.retentionMs() > 0) {
+      labels.enable(node.clock()::millis);
+    }
+  }
+
+  /** One thread calls it once a second, after the first check of the disk. */
+  public void tick() {
+    if (labels.isSupported()) {
+      keeper.tick();
+      restorer.tick();
+      sweeper.tick();
+    }
+  }
+
+  /** The messages in the trash of this node's replicas. */
+  public long messages() {
+    return keeper.sum(TrashSummary::getRemaining);
+  }
+
+  /** About what the {@link #messages} take on disk. */
+  public long bytes() {
+    return keeper.sum(TrashSummary::getDiskBytes);
+  }
+
+  /** The messages that this node has removed before their time. */
+  public long yieldedMessages() {
+    return keeper.yieldedMessages();
+  }
+
+  private Set<Integer> shards() {
+    return labels.isSupported() ? node.catalog().membership().shards().keySet() : Set.of();
+  }
+
+  @Override
+  public CompletableFuture<Contents> list(
+      @Nullable String vhost, @Nullable String queue, long waitMs) {
+    Set<Integer> all = shards();
+    return read(all, vhost, queue, waitMs)
+        .thenApplyAsync(
+            lists ->
+                new Contents(
+                    join(Part.of(lists)),
+                    all.stream().filter(shard -> !lists.containsKey(shard)).toList()),
+            node.background());
+  }
+
+  @Override
+  public CompletableFuture<List<TrashEntry>> entriesOf(QueueDefinition queue, long waitMs) {
+
+    Set<Integer> own =
+        Stream.concat(Stream.of(queue), node.catalog().transitQueuesOf(queue).stream())
+            .map(part -> part.ref().shard())
+            .filter(shards()::contains)
+            .collect(Collectors.toSet());
+    long id = queue.ref().id();
+    return read(own, queue.vhost(), queue.source(), waitMs)
+        .thenApply(
+            lists ->
+                lists.size() < own.size()
+                    ? List.of()
+                    : join(
+                        Part.of(lists).stream()
+                            .filter(
+                                part ->
+                                    part.label().getQueue().getId() == id
+                                        || part.label().getSource().getId() == id)
+                            .toList()));
+  }
+
+  private List<TrashEntry> join(List<Part> parts) {
+    return parts.stream().collect(Collectors.groupingBy(Part::removal)).values().stream()
+        .map(ofOne -> Part.join(ofOne, node.retentionMs()))
+        .sorted(LATEST_FIRST)
+        .toList();
+  }
+
+  private CompletableFuture<Map<Integer, List<TrashSummary>>> read(
+      Collection<Integer> shards, @Nullable String vhost, @Nullable String queue, long waitMs) {
+    TrashQuery.Builder query = TrashQuery.newBuilder();
+    Optional.ofNullable(vhost).ifPresent(query::setVhost);
+    Optional.ofNullable(queue).ifPresent(query::setQueueName);
+
+    // A deletion is answered before its shard has made the entry.
+    Set<Integer> deleting =
+        labels.tombstones().stream()
+            .map(label -> label.getQueue().getShard())
+            .collect(Collectors.toSet());
+    return client.list(shards, query.build(), deleting::contains, waitMs);
+  }
+
+  @Override
+  public CompletableFuture<TrashEntry> get(TrashEntry.Id id) {
+    if (!shards().contains(id.shard())) {
+      return CompletableFuture.failedFuture(id.notFound());
+    }
+    return client
+        .find(id.shard(), id.number())
+        .thenCompose(found -> withOthers(new Part(id.shard(), found.orElseThrow(id::notFound))));
+  }
+
+  private CompletableFuture<TrashEntry> withOthers(Part known) {
+    List<Integer> shards = known.label().getPartShardsList();
+    QueueDefinition queue = TrashLabels.holderOf(known.label());
+    return read(shards, queue.vhost(), queue.source(), PARTS_WAIT_MS)
+        .thenApply(
+            lists -> {
+              if (lists.size() < shards.size()) {
+                throw new RefusedException(
+                    Reason.UNAVAILABLE,
+                    "a shard with a part of entry " + known.id() + " has not answered");
+              }
+              Stream<Part> others =
+                  Part.of(lists).stream()
+                      .filter(
+                          part ->
+                              part.removal().equals(known.removal())
+                                  && !part.id().equals(known.id()));
+              return Part.join(
+                  Stream.concat(Stream.of(known), others).toList(), node.retentionMs());
+            });
+  }
+
+  @Override
+  public @Nullable String whyNotKept(QueueDefinition queue, long bytes) {
+    String reason = labels.whyNotKept(queue);
+    TrashRoom.Limit disk = room.disk();
+    return reason == null && bytes > disk.bytes() ? disk.reason() : reason;
+  }
+
+  @Override
+  public CompletableFuture<TrashEntry> restore(TrashEntry entry, QueueDefinition target) {
+    TrashRestore.Builder restore =
+        TrashRestore.newBuilder().setTargetId(target.ref().id()).setTargetName(target.name());
+    CompletableFuture<?> begun = CompletableFuture.completedFuture(null);
+    for (TrashEntry.Id part : entry.parts()) {
+      // A publisher that could guess the name could make the target take messages for duplicates.
+      restore.setProducer(producerOf(UUID.randomUUID()));
+      TrashChange.Builder change =
+          TrashChange.newBuilder().addNumbers(part.number()).setRestore(restore.build());
+      begun = begun.thenCompose(earlier -> client.change(part.shard(), change));
+      restore.setAfterShard(part.shard()).setAfterNumber(part.number());
+    }
+    return begun.thenCompose(all -> get(entry.id()));
+  }
+
+  private static String producerOf(UUID source) {
+    return "restore-" + Long.toHexString(source.getLeastSignificantBits());
+  }
+
+  @Override
+  public CompletableFuture<Void> drop(List<TrashEntry> entries) {
+    Map<Integer, TrashChange.Builder> changes = new HashMap<>();
+    entries.stream()
+        .flatMap(entry -> entry.parts().stream())
+        .forEach(
+            id ->
+                changes
+                    .computeIfAbsent(id.shard(), shard -> TrashChange.newBuilder().setDrop(true))
+                    .addNumbers(id.number()));
+    return CompletableFuture.allOf(
+        changes.entrySet().stream()
+            .map(one -> client.change(one.getKey(), one.getValue()))
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  @Override
+  public SavedQueue decode(ByteString label) {
+    requireSupport();
+    try {
+      return TrashLabels.decode(TrashLabel.parseFrom(label));
+    } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+      throw new RefusedException(
+          Reason.COMMAND_INVALID, "invalid queue of a backup: " + e.getMessage());
+    }
+  }
+
+  @Override
+  public CompletableFuture<Step> store(QueueDefinition target, String source, SavedPart part) {
+    requireSupport();
+    return node.target(
+            client,
+            target,
+            producerOf(UUID.nameUUIDFromBytes(source.getBytes(StandardCharsets.UTF_8))))
+        .store(part);
+  }
+
+  private void requireSupport() {
+    if (!labels.isSupported()) {
+      throw new RefusedException(
+          Reason.PRECONDITION_FAILED,
+          "a restore needs all nodes on this release: run 'quorate cluster upgrade'");
+    }
+  }
+
+  @Override
+  public void close() {
+    restorer.close();
+  }
+}

@@ -1,0 +1,156 @@
+package io.quorate.raftqueue.cluster.trash;
+
+import io.quorate.log.v1.Disposal;
+import io.quorate.log.v1.TrashRecord;
+import io.quorate.log.v1.TrashSummary;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+
+/** Chooses the entries that leave the trash of a node. It is a pure function. */
+final class Eviction {
+
+  static final int MAX_ENTRIES = 10_000;
+
+  /** A queue that is deleted so soon after its first use is a temporary one. */
+  private static final long TEMPORARY_MS = TimeUnit.MINUTES.toMillis(10);
+
+  /** Programs delete temporary queues all day, and a node must not grow by that. */
+  static final int MAX_TEMPORARY_ACTS = 20;
+
+  /** The deletions within such a period are one act, as when a user selects many queues. */
+  static final long ACT_MS = 5_000;
+
+  /** An {@link Origin} with more entries counts as a program. */
+  static final int FEW = 10;
+
+  /** The entries of one user with one cause. */
+  private record Origin(Disposal disposal, boolean isTemporary) {
+    static Origin of(TrashRecord record) {
+      Disposal disposal = record.getLabel().getDisposal();
+      long lifeMs = record.getLabel().getTimeMs() - record.getQueueCreatedMs();
+      return new Origin(
+          disposal, disposal.getCause() != Disposal.Cause.PURGED && lifeMs < TEMPORARY_MS);
+    }
+  }
+
+  /**
+   * How entries leave.
+   *
+   * @param reason empty if their time is up, or another entry has their messages
+   * @param keepsAccount whether they stay without their messages, to tell the reason
+   */
+  record Exit(String reason, boolean keepsAccount) {
+    static final Exit NEEDLESS = new Exit("", false);
+    static final Exit TEMPORARY = new Exit("the queue was temporary", false);
+    static final Exit CROWDED = new Exit("the trash has too many entries", false);
+  }
+
+  /**
+   * @param rank lower ranks stay first
+   */
+  private record Ranked(Part entry, int rank) {}
+
+  private static final Comparator<Part> LATEST_FIRST =
+      Comparator.<Part>comparingLong(entry -> entry.label().getTimeMs())
+          .thenComparingLong(Part::number)
+          .thenComparingInt(Part::shard)
+          .reversed();
+
+  private Eviction() {}
+
+  /**
+   * The oldest entries leave first. But those of a program leave before all others, so that it
+   * pushes out only its own. An entry that does not fit pushes out none.
+   *
+   * @param retentionMs an entry whose restore is under way stays twice as long
+   */
+  static Map<Exit, List<Part>> choose(
+      List<Part> entries,
+      long nowMs,
+      long retentionMs,
+      TrashRoom.Limit disk,
+      TrashRoom.Limit heap) {
+    Map<Exit, List<Part>> leaving = new LinkedHashMap<>();
+    BiConsumer<Exit, Part> leave =
+        (exit, entry) -> leaving.computeIfAbsent(exit, same -> new ArrayList<>()).add(entry);
+    List<Ranked> ranked = rank(entries, nowMs, retentionMs, leave);
+    // A tenth more leave, so that a busy program does not cause a round each second.
+    long count = ranked.size() > MAX_ENTRIES ? MAX_ENTRIES / 10 * 9 : MAX_ENTRIES;
+    long diskLeft = disk.bytes();
+    long heapLeft = heap.bytes();
+    for (Ranked next : ranked) {
+      TrashSummary summary = next.entry().summary();
+      if (count-- <= 0) {
+        leave.accept(Exit.CROWDED, next.entry());
+      } else if (summary.getDiskBytes() > diskLeft) {
+        leave.accept(new Exit(disk.reason(), true), next.entry());
+      } else if (summary.getHeapBytes() > heapLeft) {
+        leave.accept(new Exit(heap.reason(), summary.getRemaining() > 0), next.entry());
+      } else {
+        diskLeft -= summary.getDiskBytes();
+        heapLeft -= summary.getHeapBytes();
+      }
+    }
+    return leaving;
+  }
+
+  private static List<Ranked> rank(
+      List<Part> entries, long nowMs, long retentionMs, BiConsumer<Exit, Part> leave) {
+    Set<Long> arrived =
+        entries.stream()
+            .filter(
+                entry ->
+                    !entry.summary().getRecord().getWasMoving()
+                        && entry.label().getDisposal().getCause() != Disposal.Cause.PURGED)
+            .map(entry -> entry.label().getQueue().getId())
+            .collect(Collectors.toSet());
+    List<Ranked> ranked = new ArrayList<>();
+    Map<Origin, List<Part>> origins = new LinkedHashMap<>();
+    for (Part entry : entries) {
+      TrashRecord record = entry.summary().getRecord();
+      boolean isRestoring = Part.isRestoring(entry.summary());
+      if ((nowMs - entry.label().getTimeMs()) / (isRestoring ? 2 : 1) >= retentionMs) {
+        leave.accept(Exit.NEEDLESS, entry);
+      } else if (isRestoring) {
+        ranked.add(new Ranked(entry, -1));
+      } else if (record.getWasMoving() && arrived.contains(entry.label().getQueue().getId())) {
+        leave.accept(Exit.NEEDLESS, entry);
+      } else {
+        origins.computeIfAbsent(Origin.of(record), same -> new ArrayList<>()).add(entry);
+      }
+    }
+    origins.forEach(
+        (origin, own) -> {
+          own.sort(LATEST_FIRST);
+          boolean isProgram =
+              own.stream().filter(entry -> !Part.isRestored(entry.summary())).count() > FEW;
+          Map<Long, Set<Long>> actsByVhost = new HashMap<>();
+          for (int i = 0; i < own.size(); i++) {
+            Part entry = own.get(i);
+            // Virtual hosts that come and go count together, since each has only one act.
+            long vhost =
+                origin.disposal().getCause() == Disposal.Cause.VHOST_DELETED
+                    ? 0
+                    : entry.label().getVhostId();
+            Set<Long> acts = actsByVhost.computeIfAbsent(vhost, same -> new HashSet<>());
+            acts.add(entry.label().getTimeMs() / ACT_MS);
+            if (origin.isTemporary() && acts.size() > MAX_TEMPORARY_ACTS) {
+              leave.accept(Exit.TEMPORARY, entry);
+            } else {
+              ranked.add(new Ranked(entry, isProgram ? i + 1 : 0));
+            }
+          }
+        });
+    ranked.sort(Comparator.comparingInt(Ranked::rank).thenComparing(Ranked::entry, LATEST_FIRST));
+    return ranked;
+  }
+}

@@ -1,0 +1,134 @@
+package io.quorate.raftqueue.queue.saved;
+
+import io.quorate.message.v1.Message;
+import io.quorate.message.v1.SavedMessage;
+import io.quorate.message.v1.SavedPart;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.stream.Block;
+import io.quorate.raftqueue.api.stream.BlockEntries;
+import io.quorate.raftqueue.queue.storage.Column;
+import io.quorate.raftqueue.queue.storage.MessageStore;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** Cuts saved messages into the parts that a restore commits. */
+public final class SavedParts {
+
+  public static final int MAX_MESSAGES = 1_000;
+
+  /** A part is larger only if it has a single message or block. */
+  private static final int MAX_BYTES = 2 << 20;
+
+  private SavedParts() {}
+
+  /**
+   * The saved messages of a queue.
+   *
+   * @param timeMs when they were saved; their own times to live have stood still since then
+   */
+  public record OfQueue(
+      MessageStore store, QueueMessages messages, QueueDefinition queue, long timeMs) {
+
+    /** Reads the messages after a position, on the thread that owns the store. */
+    public CompletableFuture<SavedPart> read(long after, int maxMessages) {
+      QueueSettings settings = QueueSettings.of(queue.arguments(), Map.of(), Map.of());
+      CompletableFuture<SavedPart> read = new CompletableFuture<>();
+      SavedPart.Builder part =
+          SavedPart.newBuilder().setIsOfTransit(queue.role() == QueueRole.TRANSIT);
+      store.peek(
+          messages,
+          choose(after, maxMessages),
+          (position, message) -> {
+            if (message == null) {
+              read.completeExceptionally(
+                  new IOException(
+                      "the page of the message at position " + position + " is damaged"));
+              return false;
+            }
+            part.addMessages(describe(position, message, settings));
+            return true;
+          },
+          () -> read.complete(part.build()));
+      return read;
+    }
+
+    private List<Long> choose(long after, int maxMessages) {
+      List<Long> positions = new ArrayList<>();
+      long bytes = 0;
+      for (long at = messages.firstFrom(after + 1);
+          at >= 0 && positions.size() < maxMessages;
+          at = messages.firstFrom(at + 1)) {
+        if (!messages.isDeadLetter(at)) {
+          bytes += messages.size(at);
+          if (bytes > MAX_BYTES && !positions.isEmpty()) {
+            break;
+          }
+          positions.add(at);
+        }
+      }
+      return positions;
+    }
+
+    private SavedMessage.Builder describe(long position, Message message, QueueSettings settings) {
+      long readyAtMs = messages.value(Column.READY_AT, position);
+      SavedMessage.Builder saved =
+          SavedMessage.newBuilder()
+              .setPosition(position)
+              .setMessage(message)
+              .setReadyAtMs(readyAtMs)
+              .setGroup(settings.messageGroups() ? messages.value(Column.KEY, position) : 0)
+              .setDelayKey(messages.value(Column.DELAY_KEY, position))
+              .setIsReplaced(messages.value(Column.REPLACED, position) > 0);
+      long expiresAtMs = messages.value(Column.EXPIRES_AT, position);
+      if (expiresAtMs != 0) {
+        saved.setTtlMs(Math.max(0, expiresAtMs - Math.max(timeMs, readyAtMs)));
+      }
+      if (settings.maxPriority() > 0) {
+        saved.setPriority(
+            (int) messages.value(Column.PRIORITY, position) + settings.defaultPriority());
+      }
+      return saved;
+    }
+  }
+
+  /** The next records of a stream from an offset on, as far as they are of one kind. */
+  public static SavedPart ofBlocks(List<Block> blocks, long offset) {
+    SavedPart.Builder part = SavedPart.newBuilder().setFirstOffset(offset);
+    long bytes = 0;
+    for (Block block : blocks) {
+      if (block.nextOffset() <= offset) {
+        continue;
+      }
+      int count = part.getMessagesCount() + part.getBlocksCount();
+      boolean isOfOtherKind = block.hasMessages() == (part.getBlocksCount() > 0);
+      bytes += block.length();
+      if (count >= MAX_MESSAGES || (count > 0 && (isOfOtherKind || bytes > MAX_BYTES))) {
+        break;
+      }
+      if (block.hasMessages()) {
+        addMessages(block, part);
+      } else {
+        part.addBlocks(block.bytes());
+      }
+    }
+    return part.build();
+  }
+
+  private static void addMessages(Block block, SavedPart.Builder part) {
+    BlockEntries records = new BlockEntries(block.data(), block.firstOffset());
+    while (part.getMessagesCount() < MAX_MESSAGES && records.next()) {
+      if (records.offset() >= part.getFirstOffset()) {
+        part.addMessages(
+            SavedMessage.newBuilder()
+                .setPosition(records.offset() + 1)
+                .setMessage(records.message()));
+      }
+    }
+  }
+}

@@ -1,0 +1,299 @@
+package io.quorate.raftqueue.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.quorate.log.v1.Batch;
+import io.quorate.log.v1.CloseQueue;
+import io.quorate.log.v1.CreateQueue;
+import io.quorate.log.v1.DeleteQueue;
+import io.quorate.log.v1.Disposal;
+import io.quorate.log.v1.Drop;
+import io.quorate.log.v1.Enqueue;
+import io.quorate.log.v1.Operation;
+import io.quorate.log.v1.Purge;
+import io.quorate.log.v1.Run;
+import io.quorate.log.v1.StoredQueue;
+import io.quorate.log.v1.TrashChange;
+import io.quorate.log.v1.TrashLabel;
+import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.queue.storage.MemoryPages;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
+import io.quorate.raftqueue.shard.ShardSnapshot;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Compares the trash with lists. One replica keeps all in memory, and the other pages at random,
+ * with late I/O and restarts.
+ */
+class TrashPropertyTest {
+
+  @TempDir Path directory;
+
+  private final Deque<Runnable> io = new ArrayDeque<>();
+  private final ShardState plain = new ShardState();
+  private ShardState paged = new ShardState(pages(null));
+
+  // The model: bodies by their positions.
+  private final NavigableMap<Long, NavigableMap<Long, String>> queues = new TreeMap<>();
+  private final NavigableMap<Long, NavigableMap<Long, String>> entries = new TreeMap<>();
+  private final Map<Long, Set<Long>> letters = new HashMap<>();
+  private long lastQueue;
+  private long lastEntry;
+  private Random random;
+
+  static LongStream seeds() {
+    return LongStream.rangeClosed(1, Long.getLong("quorate.simulation.seeds", 25));
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void keepsExactlyWhatWasRemoved(long seed) throws IOException {
+    random = new Random(seed);
+    create();
+    create();
+    for (int step = 0; step < 120; step++) {
+      long queue = any(queues.keySet());
+      switch (random.nextInt(14)) {
+        case 0, 1, 2, 3 ->
+            publish(random.nextBoolean() ? List.of(queue) : List.copyOf(queues.keySet()));
+        case 4 -> reject(queue);
+        case 5, 6 -> purge(queue);
+        case 7 -> delete(queue);
+        case 8 -> changeEntry();
+        case 9 -> restart(step);
+        case 10 -> compare();
+        default -> page(queue);
+      }
+      assertThat(paged.digest()).isEqualTo(plain.digest());
+      assertThat(paged.messageCount())
+          .isEqualTo(paged.ledger().balance())
+          .isEqualTo(queues.values().stream().mapToLong(Map::size).sum());
+    }
+    compare();
+    assertThat(lastEntry).isPositive();
+
+    queues
+        .keySet()
+        .forEach(
+            id ->
+                apply(
+                    Operation.newBuilder()
+                        .setDeleteQueue(DeleteQueue.newBuilder().setQueueId(id))));
+    apply(
+        Operation.newBuilder()
+            .setTrash(TrashChange.newBuilder().addAllNumbers(entries.keySet()).setDrop(true)));
+    finishIo();
+    assertThat(paged.digest()).isEqualTo(new ShardState().digest());
+    assertThat(
+            List.of(
+                paged.residentBytes(),
+                plain.residentBytes(),
+                paged.store().pagedBytes(),
+                paged.store().pages().usedBytes()))
+        .containsOnly(0L);
+  }
+
+  private void apply(Operation.Builder operation) {
+    Batch batch =
+        Batch.newBuilder().setLevel(4).addRuns(Run.newBuilder().addOperations(operation)).build();
+    plain.apply(batch, ApplyListener.NONE);
+    paged.apply(batch, ApplyListener.NONE);
+  }
+
+  private long any(Set<Long> numbers) {
+    return List.copyOf(numbers).get(random.nextInt(numbers.size()));
+  }
+
+  private List<Long> someOf(long queue) {
+    return queues.get(queue).keySet().stream().filter(at -> random.nextInt(200) == 0).toList();
+  }
+
+  private void create() {
+    queues.put(++lastQueue, new TreeMap<>());
+    letters.put(lastQueue, new HashSet<>());
+    apply(Operation.newBuilder().setCreateQueue(CreateQueue.newBuilder().setQueueId(lastQueue)));
+  }
+
+  private void publish(List<Long> ids) {
+    for (int left = random.nextInt(400); left > 0; left--) {
+      String body = Integer.toString(random.nextInt());
+      ids.forEach(id -> queues.get(id).put(plain.queue(id).nextPosition(), body));
+      apply(
+          Operation.newBuilder()
+              .setEnqueue(
+                  Enqueue.newBuilder()
+                      .addAllQueueIds(ids)
+                      .setMessage(Message.newBuilder().setBody(ByteString.copyFromUtf8(body)))));
+    }
+  }
+
+  private void reject(long queue) {
+    List<Long> positions = someOf(queue);
+    letters.get(queue).addAll(positions);
+    apply(
+        Operation.newBuilder()
+            .setDrop(
+                Drop.newBuilder()
+                    .setQueueId(queue)
+                    .addAllPositions(positions)
+                    .setDeadLetter(true)));
+  }
+
+  private static TrashLabel.Builder label(long queue) {
+    return TrashLabel.newBuilder().setQueue(StoredQueue.newBuilder().setId(queue));
+  }
+
+  private void purge(long queue) {
+    long upTo = plain.queue(queue).nextPosition() - 1 - random.nextInt(3);
+    List<Long> unacked = someOf(queue);
+    boolean isKept = random.nextInt(5) > 0;
+    remove(queue, upTo, unacked, isKept);
+    Purge.Builder purge =
+        Purge.newBuilder()
+            .setQueueId(queue)
+            .setUpToPosition(upTo)
+            .addAllExceptPositions(unacked)
+            .setKeepsLetters(true);
+    apply(Operation.newBuilder().setPurge(isKept ? purge.setLabel(label(queue)) : purge));
+  }
+
+  private void delete(long queue) {
+    boolean isForever = random.nextInt(4) == 0;
+    if (isForever || random.nextBoolean()) {
+      apply(
+          Operation.newBuilder()
+              .setCloseQueue(
+                  CloseQueue.newBuilder()
+                      .setQueueId(queue)
+                      .setDisposal(Disposal.newBuilder().setIsForever(isForever))));
+    }
+    remove(queue, Long.MAX_VALUE, List.of(), !isForever);
+    queues.remove(queue);
+    Operation.Builder delete =
+        Operation.newBuilder()
+            .setDeleteQueue(DeleteQueue.newBuilder().setQueueId(queue).setLabel(label(queue)));
+    apply(delete);
+    apply(delete); // as the next leader may
+    create();
+  }
+
+  private void remove(long queue, long upTo, List<Long> unacked, boolean isKept) {
+    NavigableMap<Long, String> removed = new TreeMap<>(queues.get(queue).headMap(upTo, true));
+    removed.keySet().removeIf(at -> unacked.contains(at) || letters.get(queue).contains(at));
+    queues.get(queue).keySet().removeAll(removed.keySet());
+    if (isKept && !removed.isEmpty()) {
+      entries.put(++lastEntry, removed);
+    }
+  }
+
+  private void changeEntry() {
+    long number = 1 + random.nextInt((int) lastEntry + 1);
+    NavigableMap<Long, String> entry = entries.getOrDefault(number, new TreeMap<>());
+    TrashChange.Builder change = TrashChange.newBuilder().addNumbers(number);
+    switch (entry.isEmpty() ? 0 : random.nextInt(4)) {
+      case 0 -> {
+        change.setDrop(true);
+        entries.remove(number);
+      }
+      case 1 -> {
+        change.setYield("no room");
+        entry.clear();
+      }
+      default -> {
+        change.setRestoredUpTo(any(entry.keySet()));
+        entry.headMap(change.getRestoredUpTo(), true).clear();
+      }
+    }
+    apply(Operation.newBuilder().setTrash(change));
+    apply(Operation.newBuilder().setTrash(change));
+  }
+
+  // ---- storage
+
+  private MemoryPages pages(Path source) {
+    return new MemoryPages(io::add, io::add, source, () -> false, () -> false, () -> false);
+  }
+
+  private void finishIo() {
+    while (!io.isEmpty()) {
+      io.remove().run();
+    }
+  }
+
+  /** It leaves reads and writes in flight for the next operations. */
+  private void page(long queue) {
+    finishIo();
+    someOf(queue).forEach(at -> paged.store().load(paged.queue(queue).messages(), at, () -> {}));
+    paged.store().compact();
+    for (int left = random.nextInt(10); left > 0; left--) {
+      paged.store().pageOut(0);
+    }
+  }
+
+  private void restart(int step) throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    Path files = directory.resolve("snapshot" + step);
+    try (ShardSnapshot snapshot = ShardSnapshot.capture(paged, step)) {
+      snapshot.write(out);
+      snapshot.attach(files.toString());
+    }
+    io.clear();
+    paged =
+        ShardSnapshot.read(new ByteArrayInputStream(out.toByteArray()), pages(files), state -> {});
+  }
+
+  private void compare() {
+    // A replica that is behind gives up what the leader no longer has, which must be nothing here.
+    paged.store().shed(plain.store().kept());
+    assertThat(paged.store().shedBytes()).isZero();
+    for (ShardState state : List.of(plain, paged)) {
+      queues.forEach(
+          (id, expected) ->
+              assertThat(read(state, state.queue(id).messages())).isEqualTo(expected));
+      Map<Long, Map<Long, String>> found = new TreeMap<>();
+      state
+          .trash()
+          .entries()
+          .forEach(entry -> found.put(entry.record().getNumber(), read(state, entry.messages())));
+      assertThat(found).isEqualTo(entries);
+      assertThat(state.trash().summaries())
+          .map(one -> (int) one.getRemaining())
+          .isEqualTo(entries.values().stream().map(Map::size).toList());
+    }
+  }
+
+  private Map<Long, String> read(ShardState state, QueueMessages messages) {
+    Map<Long, String> bodies = new TreeMap<>();
+    List<Long> positions =
+        Stream.iterate(messages.firstFrom(0), at -> at >= 0, at -> messages.firstFrom(at + 1))
+            .toList();
+    state
+        .store()
+        .peek(
+            messages,
+            positions,
+            (at, message) -> bodies.put(at, message.getBody().toStringUtf8()) == null,
+            () -> {});
+    finishIo();
+    return bodies;
+  }
+}
