@@ -424,7 +424,8 @@ class CommandLineTest {
     assertRefused("queue quarantine 7 --shard 0", "is not down because of this queue");
     assertRefused("queue quarantine 7 --shard 99", "shard 99 does not exist");
     assertThat(done("queue", "purge", "planned"))
-        .isEqualTo("queue planned is purged of 2 messages\n");
+        .matches(
+            "queue planned is purged of 2 messages\nto undo this: quorate trash restore --id \\S+\n");
     assertThat(done("queue", "delete", "planned")).isEqualTo("queue planned is deleted\n");
     assertThat(done("queue", "delete", "planned")).isEqualTo("queue planned does not exist\n");
     assertRefused("queue purge planned", "queue 'planned' does not exist");

@@ -211,6 +211,17 @@ class EveryCommandTest {
       throws Exception {
     if (name(command).equals("message cancel")) {
       prepare(scene, "message");
+    } else if (name(command).matches("(trash|backup) .*")) {
+      prepare(scene, "message");
+      assertThat(
+              run(List.of(
+                      "queue",
+                      "purge",
+                      "--vhost=" + scene.vhost(),
+                      "--",
+                      scene.prefix() + "orders"))
+                  .code())
+          .isZero();
     }
     List<String> refusals = new ArrayList<>();
     for (List<ArgSpec> arguments : completions(command, options)) {
@@ -332,7 +343,14 @@ class EveryCommandTest {
       case "URL" -> ownUrl();
       case "--amqp" -> "amqp://127.0.0.1:" + nodes.node(1).amqpPort();
       case "--key" -> operatorKey();
-      case "DIR" -> Files.createTempDirectory(directory, "backup").toString();
+      case "--id" -> "0-1";
+      case "DIR" -> {
+        String backup = Files.createTempDirectory(directory, "backup").toString();
+        if (group.equals("backup")) {
+          assertThat(run(List.of("cluster", "backup", backup)).code()).isZero();
+        }
+        yield backup;
+      }
       case "FILE" -> file("{\"queues\": []}");
       case "--file" ->
           file(

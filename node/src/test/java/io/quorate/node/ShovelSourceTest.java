@@ -609,6 +609,19 @@ class ShovelSourceTest extends ShovelFixture {
     assertThat(receive(target, to, 1)).containsExactly(7);
   }
 
+  @Test
+  void aRestoreReturnsWhatWaitedInTransitWithoutItsNumbers() throws Exception {
+    leaveInTransit(Route.PUSH, null);
+    publish(5, 2);
+    source.queuePurge(from);
+
+    String account = new CommandCalls(here.node(1)).succeed("trash restore " + from);
+
+    assertThat(account).contains("7 of 7");
+    assertThat(source.basicGet(from, true).getProps().getHeaders()).isNullOrEmpty();
+    assertThat(receive(source, from, 6)).containsExactly(1, 2, 3, 4, 5, 6);
+  }
+
   /** Pauses the shovel with five messages in its transit queue. */
   private void leaveInTransit(Route route, Map<String, Object> ofSource) throws Exception {
     declare(route, ofSource, Map.of("x-max-length", 0, "x-overflow", "reject-publish"));

@@ -46,6 +46,8 @@ import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.api.rights.Permissions;
 import io.quorate.raftqueue.api.stats.MessageCounts;
 import io.quorate.raftqueue.api.stats.QueueStats;
+import io.quorate.raftqueue.api.trash.Trash;
+import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -424,6 +426,23 @@ public final class InMemoryCluster {
 
     Store(int self) {
       this.self = self;
+    }
+
+    /** It stays empty. Tests with real nodes cover the trash. */
+    @Override
+    public Trash trash() {
+      return (Trash)
+          Proxy.newProxyInstance(
+              Trash.class.getClassLoader(),
+              new Class<?>[] {Trash.class},
+              (proxy, method, arguments) ->
+                  switch (method.getName()) {
+                    case "whyNotKept" -> null;
+                    case "entriesOf" -> CompletableFuture.completedFuture(List.of());
+                    case "list" ->
+                        CompletableFuture.completedFuture(new Trash.Contents(List.of(), List.of()));
+                    default -> throw new UnsupportedOperationException(method.getName());
+                  });
     }
 
     @Override

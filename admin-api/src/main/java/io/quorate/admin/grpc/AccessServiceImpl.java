@@ -6,6 +6,7 @@ import io.quorate.admin.definitions.UserItem;
 import io.quorate.admin.service.Accounts;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.service.trash.Undo;
 import io.quorate.admin.v1.AccessServiceGrpc;
 import io.quorate.admin.v1.DeletePermissionsRequest;
 import io.quorate.admin.v1.DeletePermissionsResponse;
@@ -337,10 +338,22 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
                 .thenCompose(refreshed -> describe(request, call))
                 .thenCompose(
                     response ->
-                        services
-                            .accounts()
-                            .deleteVhost(call.user(), request.getName(), request.getPlan())
-                            .thenApply(done -> response)));
+                        delete(request, call)
+                            .thenApply(
+                                entries -> response.toBuilder().setTrashEntries(entries).build())));
+  }
+
+  /** Completes with the number of entries that the deletion has left in the trash. */
+  private CompletableFuture<Integer> delete(DeleteVhostRequest request, Replies.Call call) {
+    VhostDefinition vhost = broker.catalog().vhost(request.getName());
+    return services
+        .accounts()
+        .deleteVhost(call.user(), request.getName(), request.getPlan(), request.getForever())
+        .thenCompose(
+            done ->
+                vhost == null || request.getPlan()
+                    ? CompletableFuture.completedFuture(0)
+                    : Undo.countEntries(broker.trash(), vhost, call.statsMs()));
   }
 
   private CompletableFuture<DeleteVhostResponse> describe(

@@ -109,6 +109,7 @@ public final class AdminServer implements AutoCloseable {
             new ShardServiceImpl(replies, services),
             new QueueServiceImpl(replies, services),
             new StreamServiceImpl(replies, services),
+            new TrashServiceImpl(replies, services),
             new ExchangeServiceImpl(replies, services),
             new ClientServiceImpl(replies, services))
         .map(service -> ServerInterceptors.interceptForward(service, interceptors))

@@ -201,7 +201,7 @@ final class ExchangeServiceImpl extends ExchangeServiceGrpc.ExchangeServiceImplB
             || request.getDestination().equals(binding.destination()));
   }
 
-  private static Binding toMessage(BindingDefinition binding) {
+  static Binding toMessage(BindingDefinition binding) {
     return Binding.newBuilder()
         .setVhost(binding.vhost())
         .setSource(binding.source())

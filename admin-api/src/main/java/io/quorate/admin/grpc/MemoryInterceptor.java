@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
 record MemoryInterceptor(Services services, Semaphore uploads) implements ServerInterceptor {
   private static final String IMPORT = "ImportDefinitions";
   private static final Set<String> LARGE_REQUESTS =
-      Set.of("PublishMessage", "GetTransformedMessage", IMPORT);
+      Set.of("PublishMessage", "GetTransformedMessage", "RestoreQueue", "RestoreMessages", IMPORT);
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(

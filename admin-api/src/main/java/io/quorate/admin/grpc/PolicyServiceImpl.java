@@ -103,8 +103,7 @@ final class PolicyServiceImpl extends PolicyServiceGrpc.PolicyServiceImplBase {
   private static PolicyDefinition toDefinition(Policy policy) {
     Map<String, Object> settings = new LinkedHashMap<>();
     for (PolicySetting setting : policy.getSettingsList()) {
-      settings.put(
-          setting.getKey(), setting.hasNumber() ? (Object) setting.getNumber() : setting.getText());
+      settings.put(setting.getKey(), valueOf(setting));
     }
     return new PolicyDefinition(
         Replies.vhost(policy.getVhost()),
@@ -114,6 +113,17 @@ final class PolicyServiceImpl extends PolicyServiceGrpc.PolicyServiceImplBase {
         policy.getAppliesTo().isEmpty() ? "queues" : policy.getAppliesTo(),
         policy.getPriority(),
         settings);
+  }
+
+  /** The API has no type for a boolean, and lists one as a text too. */
+  private static Object valueOf(PolicySetting setting) {
+    if (setting.hasNumber()) {
+      return setting.getNumber();
+    }
+    String text = setting.getText();
+    return PolicyDefinition.isBoolean(setting.getKey()) && text.matches("true|false")
+        ? (Object) Boolean.valueOf(text)
+        : text;
   }
 
   private static Policy toMessage(PolicyDefinition definition) {

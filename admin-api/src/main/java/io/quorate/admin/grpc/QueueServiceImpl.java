@@ -10,6 +10,7 @@ import io.quorate.admin.service.QueueStatsCollector;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.SuperStreamChanges;
+import io.quorate.admin.service.trash.Undo;
 import io.quorate.admin.v1.DeclareQueueRequest;
 import io.quorate.admin.v1.DeclareQueueResponse;
 import io.quorate.admin.v1.DeleteQueueRequest;
@@ -144,21 +145,39 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
           String vhost = Replies.vhost(request.getVhost());
           String name = request.getName();
           VhostOperations operations = services.operations(call.asClient(vhost), vhost, false);
-          CompletableFuture<Long> purged =
+          QueueDefinition kept = request.getForever() ? null : broker.catalog().queue(vhost, name);
+          CompletableFuture<PurgeQueueResponse> purged =
               request.getPlan()
                   ? operations
                       .readableQueue(name)
-                      .thenCompose(queue -> statsOf(queue, call).thenApply(QueueServiceImpl::ready))
-                  : operations.purgeQueue(name);
-          return purged
-              .exceptionallyCompose(
-                  failure ->
-                      CompletableFuture.failedFuture(
-                          RefusedException.is(failure, RefusedException.Reason.NOT_FOUND)
-                              ? noQueue(call.user(), vhost, name)
-                              : failure))
-              .thenApply(ready -> PurgeQueueResponse.newBuilder().setMessages(ready).build());
+                      .thenCompose(
+                          queue ->
+                              statsOf(queue, call)
+                                  .thenApply(
+                                      known ->
+                                          purged(
+                                              ready(known),
+                                              Undo.ofPlan(broker, queue, known.stats()))))
+                  : operations
+                      .purgeQueue(name, request.getForever())
+                      .thenCompose(
+                          ready ->
+                              Undo.find(broker.trash(), kept, true, ready, call.statsMs())
+                                  .thenApply(undo -> purged(ready, undo)));
+          return purged.exceptionallyCompose(
+              failure ->
+                  CompletableFuture.failedFuture(
+                      RefusedException.is(failure, RefusedException.Reason.NOT_FOUND)
+                          ? noQueue(call.user(), vhost, name)
+                          : failure));
         });
+  }
+
+  private static PurgeQueueResponse purged(long messages, Undo undo) {
+    return PurgeQueueResponse.newBuilder()
+        .setMessages(messages)
+        .setUndo(TrashServiceImpl.toMessage(undo))
+        .build();
   }
 
   @Override
@@ -216,31 +235,43 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
                           ? operations
                               .deletableQueue(name)
                               .thenCompose(queue -> planDeletion(queue, call))
-                          : operations
-                              .deleteQueue(name, DeleteCondition.NONE)
-                              .thenApply(QueueServiceImpl::deleted));
+                          : delete(operations, vhost, request, call));
         });
+  }
+
+  private CompletableFuture<DeleteQueueResponse> delete(
+      VhostOperations operations, String vhost, DeleteQueueRequest request, Replies.Call call) {
+    QueueDefinition kept =
+        request.getForever() ? null : broker.catalog().queue(vhost, request.getName());
+    return operations
+        .deleteQueue(request.getName(), DeleteCondition.NONE, request.getForever())
+        .thenCompose(
+            ready ->
+                Undo.find(broker.trash(), kept, false, ready.orElse(0L), call.statsMs())
+                    .thenApply(undo -> deleted(ready, undo)));
   }
 
   /**
    * @param ready empty if there was no such queue
    */
-  private static DeleteQueueResponse deleted(Optional<Long> ready) {
+  private static DeleteQueueResponse deleted(Optional<Long> ready, Undo undo) {
     DeleteQueueResponse.Builder response = DeleteQueueResponse.newBuilder();
     ready.ifPresent(response::setMessages);
-    return response.setMissing(ready.isEmpty()).build();
+    return response.setMissing(ready.isEmpty()).setUndo(TrashServiceImpl.toMessage(undo)).build();
   }
 
   private CompletableFuture<DeleteQueueResponse> planDeletion(
       Optional<QueueDefinition> queue, Replies.Call call) {
     if (queue.isEmpty()) {
-      return CompletableFuture.completedFuture(deleted(Optional.empty()));
+      return CompletableFuture.completedFuture(deleted(Optional.empty(), Undo.NEEDLESS));
     }
     return statsOf(queue.get(), call)
         .thenApply(
             known -> {
               DeleteQueueResponse.Builder response = DeleteQueueResponse.newBuilder();
               QueueStats counts = known.stats();
+              response.setUndo(
+                  TrashServiceImpl.toMessage(Undo.ofPlan(broker, queue.get(), counts)));
               if (counts != null) {
                 response.setConsumers(counts.consumers()).setMessages(counts.messages());
               }

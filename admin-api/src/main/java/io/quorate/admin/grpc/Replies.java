@@ -16,7 +16,6 @@ import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.rights.AnswerPendingException;
-import io.quorate.raftqueue.api.rights.Permissions;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -65,12 +64,31 @@ final class Replies {
 
     /** The caller as a client: a user has its permissions, and the operator all. */
     UserDefinition asClient(String vhost) {
-      return user.name().isEmpty() ? user.withPermissions(vhost, Permissions.ALL) : user;
+      return Right.asClient(user, vhost);
     }
   }
 
   /** Runs a call and sends the result of its future. */
   <T> void replyWith(StreamObserver<T> observer, Function<Call, CompletableFuture<T>> action) {
+    replyWith(observer, watchEnd(observer), action);
+  }
+
+  /**
+   * Completes when the caller cancels. A call with a stream of requests needs it from its start.
+   */
+  static CompletableFuture<?> watchEnd(StreamObserver<?> observer) {
+    CompletableFuture<?> cancelled = new CompletableFuture<>();
+    if (observer instanceof ServerCallStreamObserver<?> call) {
+      // With a handler set, gRPC discards a reply to a cancelled call without an exception.
+      call.setOnCancelHandler(() -> cancelled.complete(null));
+    }
+    return cancelled;
+  }
+
+  <T> void replyWith(
+      StreamObserver<T> observer,
+      CompletableFuture<?> ended,
+      Function<Call, CompletableFuture<T>> action) {
     Operation operation = Authorization.operation();
     long longestMs = operation.timeoutMs(requestMs());
     BulkyCalls line =
@@ -79,11 +97,7 @@ final class Replies {
           case LIST -> lists;
           case SMALL, LONG, FILE -> null;
         };
-    CompletableFuture<?> ended = new CompletableFuture<>();
-    if (observer instanceof ServerCallStreamObserver<T> stream) {
-      // With a handler set, gRPC discards a reply to a cancelled call without an exception.
-      stream.setOnCancelHandler(() -> ended.complete(null));
-    }
+
     Call call = newCall(Authorization.user(), longestMs);
     Executor inContext = Context.current().fixedContextExecutor(executor);
     Supplier<CompletableFuture<T>> work =

@@ -119,11 +119,16 @@ record QueueResource(Services services, History history, BulkyCalls lists)
         .put(one, Operation.DECLARE_QUEUE, "declares a queue")
         .body("type string?", "durable boolean?", "auto_delete boolean?", "arguments object?")
         .created(this::declare);
-    routes
-        .delete(one, Operation.DELETE_QUEUE, "deletes a queue")
-        .query("if-unused boolean", "if-empty boolean")
-        .done(this::delete);
-    routes.delete(one + "/contents", Operation.PURGE_QUEUE, "purges a queue").done(this::purge);
+    TrashResource.addRemoval(
+        routes
+            .delete(one, Operation.DELETE_QUEUE, "deletes a queue")
+            .query("if-unused boolean", "if-empty boolean"),
+        false,
+        this::delete);
+    TrashResource.addRemoval(
+        routes.delete(one + "/contents", Operation.PURGE_QUEUE, "purges a queue"),
+        true,
+        this::purge);
   }
 
   private void addList(Routes routes, String path, String summary) {
@@ -246,16 +251,16 @@ record QueueResource(Services services, History history, BulkyCalls lists)
         new NewQueue(name, item.durable(), false, item.autoDelete(), arguments));
   }
 
-  private CompletableFuture<?> delete(Call call) {
+  private CompletableFuture<Long> delete(Call call) {
     DeleteCondition condition = DeleteCondition.of(call.flag("if-unused"), call.flag("if-empty"));
     return call.operations()
-        .deleteQueue(call.path("queue"), condition)
+        .deleteQueue(call.path("queue"), condition, call.flag("forever"))
         .thenApply(QueueResource::require);
   }
 
-  private CompletableFuture<?> purge(Call call) {
+  private CompletableFuture<Long> purge(Call call) {
     return call.operations()
-        .purgeQueue(call.path("queue"))
+        .purgeQueue(call.path("queue"), call.flag("forever"))
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedFuture(

@@ -59,6 +59,7 @@ final class Routes {
             new BridgeResource(services),
             new QueueResource(services, history, lists),
             new RepairResource(services),
+            new TrashResource(services),
             new StreamResource(services),
             new ExchangeResource(),
             new BindingResource(),

@@ -64,6 +64,7 @@ record VhostResource(Services services) implements Routes.Resource {
             "/vhosts/:name",
             Operation.DELETE_VHOST,
             "deletes a virtual host with all that is in it")
+        .query(TrashResource.FOREVER)
         .done(this::delete);
     String protection = "/vhosts/:vhost/deletion/protection";
     routes
@@ -133,7 +134,11 @@ record VhostResource(Services services) implements Routes.Resource {
 
   private CompletableFuture<?> delete(Call call) {
     return find(call, call.path("name"))
-        .thenCompose(vhost -> services.accounts().deleteVhost(call.user(), vhost.name(), false));
+        .thenCompose(
+            vhost ->
+                services
+                    .accounts()
+                    .deleteVhost(call.user(), vhost.name(), false, call.flag("forever")));
   }
 
   private CompletableFuture<?> protect(Call call, boolean isProtected) {

@@ -58,8 +58,9 @@ public final class Accounts {
     return done.thenApply(granted -> isNew);
   }
 
-  public CompletableFuture<?> deleteVhost(UserDefinition caller, String name, boolean isPlan) {
-    return changes.by(caller).make(new CatalogChange.DeleteVhost(name), isPlan);
+  public CompletableFuture<?> deleteVhost(
+      UserDefinition caller, String name, boolean isPlan, boolean isForever) {
+    return changes.by(caller).make(new CatalogChange.DeleteVhost(name, isForever), isPlan);
   }
 
   /** Creates or changes a user. The change gets the latest definition, or an empty one. */

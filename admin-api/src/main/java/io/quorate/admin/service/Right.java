@@ -2,6 +2,7 @@ package io.quorate.admin.service;
 
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.rights.Permissions;
 import java.util.Locale;
 import java.util.Set;
 
@@ -40,6 +41,11 @@ public enum Right {
   /** Whether a user may see a virtual host. */
   public static boolean canSee(UserDefinition user, String vhost) {
     return user.permissions().containsKey(vhost) || MONITORING.isOf(user);
+  }
+
+  /** A caller as a client of a virtual host: a user has its permissions, and the operator all. */
+  public static UserDefinition asClient(UserDefinition user, String vhost) {
+    return user.name().isEmpty() ? user.withPermissions(vhost, Permissions.ALL) : user;
   }
 
   /** Throws ACCESS_REFUSED unless a user may see a virtual host. An empty name passes. */

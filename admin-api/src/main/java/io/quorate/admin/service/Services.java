@@ -109,7 +109,7 @@ public record Services(
         change -> changes().by(user).make(change, isPlan));
   }
 
-  Access access(UserDefinition user, String vhost) {
+  public Access access(UserDefinition user, String vhost) {
     Access access = Access.of(catalog(), user, vhost);
     if (access == null) {
       throw Right.refuseVhost(user, vhost);

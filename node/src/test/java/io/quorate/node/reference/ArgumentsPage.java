@@ -47,6 +47,11 @@ final class ArgumentsPage {
             "the name of a stream",
             "no",
             "[The history of a queue](../streams.md#the-history-of-a-queue)")
+        .row(
+            Page.code(PolicyDefinition.TRASH),
+            "a boolean",
+            "yes",
+            "[Erase messages](../trash.md#erase-messages)")
         .block(
             "A policy for exchanges can set `alternate-exchange`. The keys %s turn on [federation](../federation.md#keys-of-a-policy)."
                 .formatted(list(PolicyDefinition.OF_FEDERATION.stream())))

@@ -2,7 +2,6 @@ package io.quorate.admin.cli;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
-import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import io.quorate.admin.v1.DefinitionsServiceGrpc;
 import io.quorate.admin.v1.ExportDefinitionsRequest;
@@ -22,8 +21,6 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -40,8 +37,6 @@ final class DefinitionsCommand extends CommandGroup {
 
   /** The node sends something every 5 s. */
   private static final long STALL_MS = 30_000;
-
-  private static final int PART_BYTES = 32 * 1024;
 
   private static final String VHOST =
       "Only the exchanges, queues, bindings, policies and limits of this virtual host.";
@@ -186,14 +181,8 @@ final class DefinitionsCommand extends CommandGroup {
     BlockingClientCall<ImportDefinitionsRequest, ImportDefinitionsResponse> call =
         DefinitionsServiceGrpc.newBlockingV2Stub(channel).importDefinitions();
     ImportDefinitionsResponse response = AdminClient.read(call, ms); // the node serves this call
-    boolean open = true;
-    for (int from = 0; open && from < file.size(); from += PART_BYTES) {
-      ByteString part = file.substring(from, Math.min(file.size(), from + PART_BYTES));
-      open = write(call, ImportDefinitionsRequest.newBuilder().setData(part).build());
-    }
-    if (open && write(call, options)) {
-      call.halfClose();
-    }
+    Uploads.send(
+        call, file, piece -> ImportDefinitionsRequest.newBuilder().setData(piece).build(), options);
     while (response != null && !response.hasReport()) {
       if (response.hasProgress()) {
         err.println(describe(response.getProgress()));
@@ -212,20 +201,6 @@ final class DefinitionsCommand extends CommandGroup {
         ? "The node checks the file."
         : String.format(
             Locale.ROOT, "%,d of %,d changes are made.", progress.getDone(), progress.getTotal());
-  }
-
-  /** Returns false if the node has ended the call: its next response says why. */
-  private static boolean write(
-      BlockingClientCall<ImportDefinitionsRequest, ?> call, ImportDefinitionsRequest request) {
-    try {
-      return call.write(request, STALL_MS, TimeUnit.MILLISECONDS);
-    } catch (StatusException e) {
-      return false;
-    } catch (TimeoutException e) {
-      throw AdminException.failed("the node stopped reading the file");
-    } catch (InterruptedException e) {
-      throw AdminException.failed("the import was interrupted");
-    }
   }
 
   static void print(ImportReport report, PrintWriter out) {

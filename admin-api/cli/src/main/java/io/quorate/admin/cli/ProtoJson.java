@@ -17,6 +17,7 @@ import com.google.protobuf.Value;
 import io.quorate.admin.Structs;
 import java.util.Base64;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Protobuf messages as JSON for scripts. Fields have their names in the proto file; a field that is
@@ -97,5 +98,14 @@ final class ProtoJson {
       case BYTE_STRING ->
           throw new IllegalArgumentException("no JSON format for the bytes of " + field.getName());
     };
+  }
+
+  /** An object whose only field is an array. */
+  static JsonObject listOf(String field, Stream<? extends JsonElement> items) {
+    JsonArray array = new JsonArray();
+    items.forEach(array::add);
+    JsonObject object = new JsonObject();
+    object.add(field, array);
+    return object;
   }
 }

@@ -1,6 +1,5 @@
 package io.quorate.admin.cli;
 
-import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
@@ -335,9 +334,10 @@ final class QueueCommand extends CommandGroup {
   void purge(
       @Parameters(paramLabel = "QUEUE", description = "Name of the queue.") String name,
       @Mixin VhostOption vhost,
+      @Mixin ForeverOption forever,
       @Mixin Deletion options) {
     PurgeQueueRequest.Builder request =
-        PurgeQueueRequest.newBuilder().setVhost(vhost.name).setName(name);
+        PurgeQueueRequest.newBuilder().setForever(forever.isSet).setVhost(vhost.name).setName(name);
     root.delete(
         options,
         QueueServiceGrpc.getPurgeQueueMethod(),
@@ -345,8 +345,10 @@ final class QueueCommand extends CommandGroup {
         plan ->
             plan.getMessages() == 0
                 ? null
-                : "remove %s of queue %s".formatted(count(plan.getMessages(), "message"), name),
-        reply -> "queue %s is purged of %s".formatted(name, count(reply.getMessages(), "message")));
+                : "remove %s of queue %s".formatted(count(plan.getMessages(), "message"), name)
+                    + forever.warning(plan.getUndo()),
+        reply -> "queue %s is purged of %s".formatted(name, count(reply.getMessages(), "message")),
+        reply -> TrashText.undo(reply.getUndo()));
   }
 
   @Command(
@@ -421,15 +423,27 @@ final class QueueCommand extends CommandGroup {
   void delete(
       @Parameters(paramLabel = "QUEUE", description = "Name of the queue.") String name,
       @Mixin VhostOption vhost,
+      @Mixin ForeverOption forever,
       @Mixin Deletion options) {
     DeleteQueueRequest.Builder request =
-        DeleteQueueRequest.newBuilder().setVhost(vhost.name).setName(name);
+        DeleteQueueRequest.newBuilder()
+            .setForever(forever.isSet)
+            .setVhost(vhost.name)
+            .setName(name);
     root.delete(
         options,
         QueueServiceGrpc.getDeleteQueueMethod(),
         plan -> request.setPlan(plan).build(),
-        plan -> plan.getMissing() ? null : "delete queue " + name + " with " + contents(plan),
-        reply -> "queue " + name + (reply.getMissing() ? " does not exist" : " is deleted"));
+        plan ->
+            plan.getMissing()
+                ? null
+                : "delete queue "
+                    + name
+                    + " with "
+                    + contents(plan)
+                    + forever.warning(plan.getUndo()),
+        reply -> "queue " + name + (reply.getMissing() ? " does not exist" : " is deleted"),
+        reply -> TrashText.undo(reply.getUndo()));
   }
 
   private static String contents(DeleteQueueResponse queue) {
@@ -451,10 +465,7 @@ final class QueueCommand extends CommandGroup {
   }
 
   private static JsonObject json(Queues queues) {
-    JsonArray array = new JsonArray(queues.list().size());
-    queues.list().forEach(queue -> array.add(ProtoJson.toJson(queue)));
-    JsonObject object = new JsonObject();
-    object.add("queues", array);
+    JsonObject object = ProtoJson.listOf("queues", queues.list().stream().map(ProtoJson::toJson));
     object.addProperty("truncated", queues.isTruncated());
     return object;
   }

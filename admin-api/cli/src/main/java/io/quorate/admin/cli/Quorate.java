@@ -11,12 +11,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.Stack;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -73,6 +75,7 @@ public final class Quorate implements Runnable {
           ShardCommand.class,
           QueueCommand.class,
           StreamCommand.class,
+          TrashCommand.class,
           ExchangeCommand.class,
           BindingCommand.class,
           ConnectionCommand.class,
@@ -85,6 +88,7 @@ public final class Quorate implements Runnable {
           UserCommand.class,
           VhostCommand.class,
           DefinitionsCommand.class,
+          BackupCommand.class,
           MigrateCommand.class,
           CompletionCommand.class);
 
@@ -246,8 +250,8 @@ public final class Quorate implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "missing command: expected cluster, node, shard, queue, stream, exchange, binding, connection,"
-            + " channel, consumer, message, top, policy, bridge, user, vhost, definitions or migrate");
+        "missing command: expected cluster, node, shard, queue, stream, trash, exchange, binding, connection,"
+            + " channel, consumer, message, top, policy, bridge, user, vhost, definitions, backup or migrate");
   }
 
   /** Makes an idempotent call. */
@@ -301,6 +305,19 @@ public final class Quorate implements Runnable {
       Function<Boolean, Q> request,
       Function<T, @Nullable String> loss,
       Function<T, String> done) {
+    delete(options, method, request, loss, done, reply -> null);
+  }
+
+  /**
+   * @param undo a second line that tells how to undo the change; null without one
+   */
+  <Q, T extends Message> void delete(
+      Deletion options,
+      MethodDescriptor<Q, T> method,
+      Function<Boolean, Q> request,
+      Function<T, @Nullable String> loss,
+      Function<T, String> done,
+      Function<T, @Nullable String> undo) {
     try (AdminClient client = connect()) {
       if (options.plan || (!options.yes && terminal.isPresent())) {
         T plan = client.call(method, request.apply(true));
@@ -314,7 +331,13 @@ public final class Quorate implements Runnable {
         }
       }
       T reply = client.call(method, request.apply(false));
-      printLine(reply, done.apply(reply));
+      print(
+          reply,
+          out ->
+              Stream.of(done.apply(reply), undo.apply(reply))
+                  .filter(Objects::nonNull)
+                  .map(Table::printable)
+                  .forEach(out::println));
     }
   }
 

@@ -7,6 +7,7 @@ import io.quorate.admin.v1.ListVhostsRequest;
 import io.quorate.admin.v1.ListVhostsResponse;
 import io.quorate.admin.v1.PutVhostRequest;
 import io.quorate.admin.v1.PutVhostResponse;
+import io.quorate.admin.v1.UndoOffer;
 import io.quorate.admin.v1.Vhost;
 import java.util.List;
 import java.util.Map;
@@ -103,14 +104,24 @@ final class VhostCommand extends CommandGroup {
       })
   void delete(
       @Parameters(paramLabel = "NAME", description = "Name of the virtual host.") String name,
+      @Mixin ForeverOption forever,
       @Mixin Deletion options) {
-    DeleteVhostRequest.Builder request = DeleteVhostRequest.newBuilder().setName(name);
+    DeleteVhostRequest.Builder request =
+        DeleteVhostRequest.newBuilder().setForever(forever.isSet).setName(name);
     root.delete(
         options,
         AccessServiceGrpc.getDeleteVhostMethod(),
         plan -> request.setPlan(plan).build(),
-        plan -> plan.getMissing() ? null : "delete vhost " + name + " with " + contents(plan),
-        reply -> "vhost " + name + (reply.getMissing() ? " does not exist" : " is deleted"));
+        plan ->
+            plan.getMissing()
+                ? null
+                : "delete vhost "
+                    + name
+                    + " with "
+                    + contents(plan)
+                    + forever.warning(UndoOffer.getDefaultInstance()),
+        reply -> "vhost " + name + (reply.getMissing() ? " does not exist" : " is deleted"),
+        reply -> TrashText.undoOfVhost(name, reply.getTrashEntries()));
   }
 
   private static String contents(DeleteVhostResponse vhost) {

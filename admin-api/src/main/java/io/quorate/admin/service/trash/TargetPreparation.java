@@ -1,0 +1,206 @@
+package io.quorate.admin.service.trash;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.quorate.admin.service.Right;
+import io.quorate.admin.service.Services;
+import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
+import io.quorate.raftqueue.api.access.VhostOperations;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.rights.AnswerPendingException;
+import io.quorate.raftqueue.api.rights.Permissions;
+import io.quorate.raftqueue.api.trash.SavedQueue;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Declares and binds the queue that gets saved messages, with the rights of the user who restores
+ * them. Each step can be repeated.
+ */
+public final class TargetPreparation {
+
+  /**
+   * What it has declared.
+   *
+   * @param reasons why bindings were skipped; the first different ones
+   */
+  public record Account(
+      boolean isQueueDeclared, int bindings, int bindingsSkipped, List<String> reasons) {
+    static final Account NOTHING = new Account(false, 0, 0, List.of());
+  }
+
+  public record Prepared(QueueDefinition target, Account account) {}
+
+  private static final int MAX_REASONS = 10;
+
+  /** So many bindings are requested together, so that they share entries of the log. */
+  private static final int BINDINGS_AT_ONCE = 100;
+
+  private final Services services;
+  private final SavedQueue saved;
+  private final QueueDefinition old;
+  private final String vhost;
+  private final String name;
+  private final Set<String> reasons = new ConcurrentSkipListSet<>();
+  private final AtomicInteger bound = new AtomicInteger();
+  private volatile UserDefinition user;
+
+  /**
+   * @param name of the target; empty for that of the queue whose messages these are
+   */
+  TargetPreparation(Services services, UserDefinition caller, SavedQueue saved, String name) {
+    this.services = services;
+    this.saved = saved;
+    this.old = saved.definition();
+    this.vhost = old.vhost();
+    this.name = name.isEmpty() ? old.name() : name;
+    this.user = Right.asClient(caller, vhost);
+  }
+
+  /** The queue that has the target's name now, if any. */
+  @Nullable QueueDefinition existing() {
+    return services.catalog().queue(vhost, name);
+  }
+
+  /**
+   * @param bytes what the restore is going to add
+   */
+  CompletableFuture<Prepared> run(long bytes) {
+    return createVhost()
+        .thenComposeAsync(
+            created -> {
+              services.access(user, vhost).fillQueue(name);
+              QueueDefinition existing = existing();
+              CompletableFuture<QueueDefinition> target =
+                  existing == null ? declare() : requireRoom(requireFit(existing), bytes);
+              return target.thenComposeAsync(
+                  queue -> bind(queue, existing == null), services.executor());
+            },
+            services.executor());
+  }
+
+  private CompletableFuture<?> createVhost() {
+    if (services.catalog().vhost(vhost) != null || !Right.ADMINISTRATOR.isOf(user)) {
+      return completedFuture(null);
+    }
+    return services
+        .accounts()
+        .putVhost(user, vhost, false, UnaryOperator.identity())
+        .thenRun(() -> user = user.withPermissions(vhost, Permissions.ALL));
+  }
+
+  private VhostOperations operations() {
+    return services.operations(user, vhost, false);
+  }
+
+  private CompletableFuture<QueueDefinition> declare() {
+    return operations()
+        .putQueue(new NewQueue(name, true, false, old.autoDelete(), old.arguments()))
+        .thenCompose(
+            isNew ->
+                services.broker().find(this::existing, () -> RefusedException.noQueue(name, vhost)))
+        .thenApply(this::requireFit);
+  }
+
+  private QueueDefinition requireFit(QueueDefinition target) {
+    if (!target.ref().replicated()) {
+      throw refusal("it is exclusive or transient");
+    } else if (!target.has(QueueRole.Rule.MAY_BE_FILLED)) {
+      throw refusal("only the broker fills it");
+    } else if (target.isStream() != old.isStream()) {
+      throw refusal(
+          old.isStream() ? "expected a stream, got a queue" : "expected a queue, got a stream");
+    }
+    return target;
+  }
+
+  /**
+   * The leader of a queue refuses what does not fit, but that of a stream removes its oldest
+   * records.
+   */
+  private CompletableFuture<QueueDefinition> requireRoom(QueueDefinition target, long bytes) {
+    if (!target.isStream() || bytes == 0) {
+      return completedFuture(target);
+    }
+    return services
+        .broker()
+        .stats(target.ref())
+        .thenApply(
+            stats -> {
+              if (stats.ready() > 0
+                  && bytes > services.catalog().settings(target).maxBytes() - stats.bytes()) {
+                throw refusal("its limit of bytes would remove the records that it has");
+              }
+              return target;
+            });
+  }
+
+  RefusedException refusal(String problem) {
+    return new RefusedException(
+        Reason.PRECONDITION_FAILED,
+        "cannot restore into '%s' in vhost '%s': %s; choose another name"
+            .formatted(name, vhost, problem));
+  }
+
+  /**
+   * A purge has removed no binding. And beside a queue of the old name, a bound target would get a
+   * copy of each new message.
+   */
+  private CompletableFuture<Prepared> bind(QueueDefinition target, boolean isNew) {
+    QueueDefinition namesake = services.catalog().queue(vhost, old.name());
+    if (namesake != null && (namesake.ref().id() == old.ref().id() || !name.equals(old.name()))) {
+      return completedFuture(new Prepared(target, new Account(isNew, 0, 0, List.of())));
+    }
+    List<BindingDefinition> all = saved.bindings();
+    if (all.size() < saved.bindingCount()) {
+      reasons.add("only the first %d bindings were kept".formatted(all.size()));
+    }
+    CompletableFuture<?> done = completedFuture(null);
+    for (int from = 0; from < all.size(); from += BINDINGS_AT_ONCE) {
+      List<BindingDefinition> some =
+          all.subList(from, Math.min(all.size(), from + BINDINGS_AT_ONCE));
+      done =
+          done.thenComposeAsync(
+              before ->
+                  CompletableFuture.allOf(
+                      some.stream().map(this::bind).toArray(CompletableFuture<?>[]::new)),
+              services.executor());
+    }
+    return done.thenApply(
+        ended ->
+            new Prepared(
+                target,
+                new Account(
+                    isNew,
+                    bound.get(),
+                    saved.bindingCount() - bound.get(),
+                    reasons.stream().limit(MAX_REASONS).toList())));
+  }
+
+  private CompletableFuture<?> bind(BindingDefinition former) {
+    BindingDefinition binding =
+        new BindingDefinition(
+            vhost, former.source(), true, name, former.routingKey(), former.arguments());
+    return AnswerPendingException.repeat(() -> operations().bind(binding), services.executor())
+        .thenRun(bound::incrementAndGet)
+        .exceptionallyCompose(
+            failure -> {
+              if (RefusedException.cause(failure) instanceof RefusedException refusal
+                  && refusal.reason() != Reason.UNAVAILABLE) {
+                reasons.add(String.valueOf(refusal.getMessage()));
+                return completedFuture(null);
+              }
+              return CompletableFuture.failedFuture(failure);
+            });
+  }
+}

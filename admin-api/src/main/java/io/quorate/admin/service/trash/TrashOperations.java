@@ -1,0 +1,138 @@
+package io.quorate.admin.service.trash;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.quorate.admin.service.Right;
+import io.quorate.admin.service.Services;
+import io.quorate.raftqueue.api.access.Access;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.rights.AnswerPendingException;
+import io.quorate.raftqueue.api.trash.Trash;
+import io.quorate.raftqueue.api.trash.TrashEntry;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The trash as one user sees it. An entry needs the right to read its queue. Rights end with their
+ * virtual host, so only administrators see the entries of a deleted one.
+ */
+public record TrashOperations(Services services, UserDefinition user) {
+
+  /** A restore that has begun, or had ended before. */
+  public record Begun(TrashEntry entry, TargetPreparation.Account definitions) {}
+
+  private Trash trash() {
+    return services.broker().trash();
+  }
+
+  public boolean isOfDeletedVhost(TrashEntry entry) {
+    VhostDefinition present = services.catalog().vhost(entry.vhost());
+    return present == null || present.id() != entry.vhostId();
+  }
+
+  private boolean isVisible(TrashEntry entry) {
+    if (isOfDeletedVhost(entry)) {
+      return Right.ADMINISTRATOR.isOf(user);
+    }
+    Access access =
+        Access.of(services.catalog(), Right.asClient(user, entry.vhost()), entry.vhost());
+    return access != null && access.mayReadQueue(entry.name());
+  }
+
+  /**
+   * Unlike a list, which shows only names and figures, this also asks a backend that decides
+   * rights.
+   */
+  private TrashEntry requireRight(TrashEntry entry) {
+    if (!isVisible(entry)) {
+      throw entry.id().notFound();
+    } else if (!isOfDeletedVhost(entry)) {
+      services.access(Right.asClient(user, entry.vhost()), entry.vhost()).readQueue(entry.name());
+    }
+    return entry;
+  }
+
+  /** The right to read lets a user empty a queue, but not a stream. */
+  private TrashEntry requireRightToEmpty(TrashEntry entry) {
+    if (entry.queue().definition().isStream() && !isOfDeletedVhost(entry)) {
+      services.access(Right.asClient(user, entry.vhost()), entry.vhost()).deleteQueue(entry.name());
+    }
+    return entry;
+  }
+
+  /** An empty name stands for any. */
+  public CompletableFuture<Trash.Contents> list(String vhost, String queue, long waitMs) {
+    return trash()
+        .list(vhost.isEmpty() ? null : vhost, queue.isEmpty() ? null : queue, waitMs)
+        .thenApplyAsync(
+            all ->
+                new Trash.Contents(
+                    all.entries().stream().filter(this::isVisible).toList(), all.silentShards()),
+            services.executor());
+  }
+
+  public CompletableFuture<TrashEntry> get(String id) {
+    return trash()
+        .get(TrashEntry.Id.parse(id))
+        .thenApplyAsync(this::requireRight, services.executor());
+  }
+
+  /**
+   * @param to empty for the target of a restore under way, or else the old name
+   */
+  public CompletableFuture<Begun> restore(String id, String to) {
+    return get(id)
+        .thenApply(this::requireRightToEmpty)
+        .thenCompose(
+            entry -> {
+              boolean isSameTarget = to.isEmpty() || to.equals(entry.target());
+              if (entry.state() == TrashEntry.State.YIELDED) {
+                throw refusal(entry, "its messages were removed, because " + entry.note());
+              } else if (entry.state() != TrashEntry.State.KEPT && isSameTarget) {
+                return completedFuture(new Begun(entry, TargetPreparation.Account.NOTHING));
+              } else if (entry.state() == TrashEntry.State.RESTORED) {
+                throw refusal(
+                    entry, "its messages have returned into queue '%s'".formatted(entry.target()));
+              }
+              return new TargetPreparation(services, user, entry.queue(), to)
+                  .run(entry.bytes())
+                  .thenCompose(
+                      prepared ->
+                          trash()
+                              .restore(entry, prepared.target())
+                              .thenApply(begun -> new Begun(begun, prepared.account())));
+            });
+  }
+
+  private static RefusedException refusal(TrashEntry entry, String problem) {
+    return new RefusedException(
+        Reason.PRECONDITION_FAILED,
+        "cannot restore entry %s of queue '%s': %s".formatted(entry.id(), entry.name(), problem));
+  }
+
+  /** Completes with those of the entries that existed for this user. */
+  public CompletableFuture<List<TrashEntry>> drop(List<String> ids) {
+    List<TrashEntry> found = new ArrayList<>();
+    CompletableFuture<?> read = completedFuture(null);
+    for (String id : new LinkedHashSet<>(ids)) {
+      read =
+          read.thenComposeAsync(
+              before ->
+                  AnswerPendingException.repeat(
+                          () -> get(id).thenApply(this::requireRightToEmpty), services.executor())
+                      .thenAccept(found::add)
+                      .exceptionallyCompose(
+                          failure ->
+                              RefusedException.is(failure, Reason.NOT_FOUND)
+                                  ? completedFuture(null)
+                                  : CompletableFuture.failedFuture(failure)),
+              services.executor());
+    }
+    return read.thenCompose(all -> trash().drop(found)).thenApply(dropped -> found);
+  }
+}

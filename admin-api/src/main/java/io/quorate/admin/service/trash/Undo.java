@@ -1,0 +1,85 @@
+package io.quorate.admin.service.trash;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.stats.QueueStats;
+import io.quorate.raftqueue.api.trash.Trash;
+import io.quorate.raftqueue.api.trash.TrashEntry;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether a purge or a deletion can be undone. Both texts are empty if it has removed nothing.
+ *
+ * @param entry its id in the trash
+ * @param obstacle why it cannot be undone
+ */
+public record Undo(String entry, String obstacle) {
+
+  public static final Undo NEEDLESS = new Undo("", "");
+
+  /** What to expect if the messages of a queue are removed. */
+  public static Undo ofPlan(Broker broker, QueueDefinition queue, @Nullable QueueStats stats) {
+    String obstacle =
+        stats == null || stats.messages() == 0
+            ? null
+            : broker
+                .trash()
+                .whyNotKept(
+                    queue, stats.details() == null ? stats.bytes() : stats.details().bytes());
+    return obstacle == null ? NEEDLESS : new Undo("", obstacle);
+  }
+
+  /**
+   * Finds the entry of a removal that has just been answered.
+   *
+   * @param queue as it was before; null if there was none, or if the removal was for ever
+   * @param ready the number in the answer. A deletion also removes messages that are not ready
+   */
+  public static CompletableFuture<Undo> find(
+      Trash trash, @Nullable QueueDefinition queue, boolean isPurge, long ready, long waitMs) {
+    if (queue == null || (isPurge && ready == 0)) {
+      return completedFuture(NEEDLESS);
+    }
+    String obstacle = trash.whyNotKept(queue, 0);
+    if (obstacle != null) {
+      return completedFuture(ready == 0 ? NEEDLESS : new Undo("", obstacle));
+    }
+    return trash
+        .entriesOf(queue, waitMs)
+        .thenApply(
+            entries ->
+                entries.stream()
+                    .filter(entry -> (entry.cause() == TrashEntry.Cause.PURGED) == isPurge)
+                    .findFirst()
+                    .map(entry -> of(trash, queue, entry))
+                    .orElse(NEEDLESS));
+  }
+
+  private static Undo of(Trash trash, QueueDefinition queue, TrashEntry entry) {
+    String obstacle =
+        entry.state() == TrashEntry.State.YIELDED
+            ? entry.note()
+            : trash.whyNotKept(queue, entry.bytes());
+    return obstacle == null ? new Undo(entry.id().toString(), "") : new Undo("", obstacle);
+  }
+
+  /** Counts the entries that the deletion of a virtual host has left. */
+  public static CompletableFuture<Integer> countEntries(
+      Trash trash, VhostDefinition deleted, long waitMs) {
+    return trash
+        .list(deleted.name(), null, waitMs)
+        .thenApply(
+            contents ->
+                (int)
+                    contents.entries().stream()
+                        .filter(
+                            entry ->
+                                entry.vhostId() == deleted.id()
+                                    && entry.cause() == TrashEntry.Cause.VHOST_DELETED)
+                        .count());
+  }
+}

@@ -1,0 +1,96 @@
+package io.quorate.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.rabbitmq.client.AMQP.BasicProperties;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("queues")
+@Timeout(180)
+class QueueFromBackupTest extends TrashFixture {
+
+  @TempDir Path backup;
+
+  @Test
+  void theExamplesOfTheManualWork() throws Exception {
+    List<MatchResult> blocks =
+        Pattern.compile("(?s)```sh\n(.*?)```")
+            .matcher(Files.readString(Path.of("..", "docs", "trash.md")))
+            .results()
+            .toList();
+    assertThat(blocks).hasSize(2);
+    for (MatchResult block : blocks) {
+      block
+          .group(1)
+          .lines()
+          .forEach(
+              line ->
+                  quorate.succeed(
+                      line.replaceAll("^quorate | +#.*", "").replace("monday", backup.toString())));
+      assertThat(quorate.succeed("queue peek invoices")).containsOnlyOnce("invoice-17");
+    }
+  }
+
+  @Test
+  void aQueueReturnsOnceWithItsBindings() throws Exception {
+    List<String> bodies = new ArrayList<>(numbers(3_000));
+    bodies.add(1_500, "x".repeat(5 << 20)); // larger than a request of the admin API
+    for (String queue : List.of("left", "right")) {
+      declare(queue, null, List.of());
+      channel.queueBind(queue, "amq.fanout", "");
+    }
+    publish("amq.fanout", "", new BasicProperties.Builder(), bodies);
+    channel.queuePurge("left");
+    quorate.succeed("cluster backup " + backup);
+    String restore = "backup restore " + backup + " right";
+
+    assertThat(quorate.succeed("backup list " + backup))
+        .contains("left classic 0", "right classic 3001");
+    assertThat(quorate.fail(restore)).contains("still has messages of the backup");
+    quorate.succeed("queue delete right --forever");
+    assertThat(quorate.succeed(restore))
+        .contains("3,001 of 3,001 messages", "1 of 1 binding")
+        .doesNotContain("before");
+    assertThat(quorate.succeed(restore)).contains("3,001 of them had returned before");
+
+    assertThat(drain("right").equals(bodies)).isTrue();
+    assertThat(quorate.fail("backup restore " + backup + " missing"))
+        .contains("has no queue 'missing'");
+  }
+
+  @Test
+  void aStreamReturnsBesideTheOriginal() throws Exception {
+    List<String> records = fillStream("events");
+    quorate.succeed("cluster backup " + backup);
+
+    quorate.succeed("backup restore " + backup + " events --to copy");
+    quorate.succeed("backup restore " + backup + " events --to copy");
+
+    assertThat(readStream("copy")).isEqualTo(records);
+  }
+
+  @Test
+  void damageIsNamed() throws Exception {
+    assertThat(quorate.fail("backup list " + backup)).contains("it is incomplete");
+    declare("paged", null, numbers(1_000));
+    quorate.succeed("cluster backup " + backup);
+    try (Stream<Path> files = Files.walk(backup)) {
+      for (Path page : files.filter(file -> file.toString().endsWith(".page")).toList()) {
+        Files.write(page, new byte[(int) Files.size(page)]);
+      }
+    }
+
+    assertThat(quorate.fail("backup restore " + backup + " paged --to broken"))
+        .contains("is damaged");
+  }
+}
