@@ -2,6 +2,8 @@ import { useState } from 'preact/hooks'
 import { type Page, call, get, path, query, useFigures } from './api'
 import { bytes, count, plural } from './format'
 import { Choice, Dialog, Form, Problem, Question, Section, Table, Text } from './parts'
+import { type Entry, TRASH } from './trash'
+import { offerUndo } from './undo'
 
 interface User {
   name: string
@@ -119,9 +121,16 @@ const quotaText = ({ max_bytes, used_bytes }: Vhost) => (max_bytes === undefined
 
 function VhostDeletion({ vhost, onClose }: { vhost: string; onClose: () => void }) {
   const queues = useFigures<Page<unknown>>(`queues/${path(vhost)}?page=1&page_size=1&columns=name`).value
+  const remove = async () => {
+    const entries = async () => (await get<{ entries: Entry[] }>(TRASH + query({ vhost }))).entries.map((one) => one.id)
+    const earlier = new Set(await entries())
+    await call('DELETE', 'vhosts/' + path(vhost))
+    const added = (await entries()).filter((id) => !earlier.has(id))
+    offerUndo(`Deleted virtual host ${vhost}. Only its queues with messages can return.`, added.map((entry) => ({ entry, obstacle: '' })))
+  }
   return (
-    <Question title={`Delete virtual host ${vhost}?`} submit="Delete" action={() => call('DELETE', 'vhosts/' + path(vhost))} onClose={onClose}>
-      <strong>{queues ? plural(queues.total_count, 'queue') : '…'}</strong> with all messages, exchanges, policies and permissions are lost.
+    <Question title={`Delete virtual host ${vhost}?`} submit="Delete" action={remove} onClose={onClose}>
+      <strong>{queues ? plural(queues.total_count, 'queue') : '…'}</strong> with all messages, exchanges, policies and permissions are removed.
     </Question>
   )
 }

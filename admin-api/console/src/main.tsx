@@ -12,6 +12,8 @@ import { Queue } from './queue'
 import { Queues } from './queues'
 import { link, useRoute } from './route'
 import { Routing } from './routing'
+import { Trash } from './trash'
+import { UndoBar } from './undo'
 import './plain'
 import './style.css'
 
@@ -23,6 +25,7 @@ const SCREENS: { name: string; title: string; tags?: string[] }[] = [
   { name: 'routing', title: 'Routing' },
   { name: 'policies', title: 'Policies', tags: ['policymaker'] },
   { name: 'bridges', title: 'Bridges', tags: ['policymaker', 'monitoring'] },
+  { name: 'trash', title: 'Trash' },
   { name: 'cluster', title: 'Cluster', tags: ['monitoring'] },
   { name: 'access', title: 'Access', tags: ['administrator'] },
 ]
@@ -42,6 +45,8 @@ function Screen({ names, me }: { names: string[]; me: Me }) {
       return <Policies me={me} />
     case 'bridges':
       return <Bridges me={me} />
+    case 'trash':
+      return <Trash />
     case 'cluster':
       return <Cluster me={me} />
     case 'access':
@@ -102,6 +107,7 @@ function App() {
         <span class="user"><bdi>{me.name}</bdi> <button type="button" onClick={async () => (await logOut()) && setMe(null)}>Log out</button></span>
       </nav>
       <main id="main" tabIndex={-1}>
+        <UndoBar />
         <Screen names={names} me={me} />
       </main>
     </>

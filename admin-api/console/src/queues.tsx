@@ -3,6 +3,7 @@ import { type Page, type Queue, call, forEach, get, path, query, useFigures } fr
 import { count, duration, parseSettings, plural, rate, ifKnown } from './format'
 import { Choice, type Column, Dialog, Form, Lines, PagedTable, Problem, Spark, Text, rows, trend } from './parts'
 import { link, setParameter, useRoute } from './route'
+import { type Removed, offerUndo } from './undo'
 
 const SHOWN = 'name,vhost,type,consumers,messages,messages_details,messages_ready,messages_ready_details,messages_unacknowledged,message_stats,state,oldest_message_seconds'
 
@@ -50,7 +51,7 @@ export function FindQueue() {
   )
 }
 
-/** Says what is lost before it purges or deletes queues. */
+/** Says what is removed before it purges or deletes queues. */
 export function Removal({ kind, queues, onClose }: { kind: 'purge' | 'delete'; queues: Queue[]; onClose: (isDone: boolean) => void }) {
   const isPurge = kind === 'purge'
   const [current, setCurrent] = useState<Queue[]>()
@@ -64,7 +65,9 @@ export function Removal({ kind, queues, onClose }: { kind: 'purge' | 'delete'; q
   const isUnknown = current?.some((queue) => queue.state === 'down')
   const consumers = (current ?? []).reduce((sum, queue) => sum + queue.consumers, 0)
   const run = async () => {
-    await forEach(queues, nameOf, (queue) => call('DELETE', `queues/${path(queue.vhost, queue.name)}${isPurge ? '/contents' : ''}`))
+    const removed: Removed[] = []
+    await forEach(queues, nameOf, async (queue) => removed.push(await call<Removed>('DELETE', `queues/${path(queue.vhost, queue.name)}${isPurge ? '/contents' : ''}?offer-undo=true`)))
+    offerUndo(`${isPurge ? 'Purged' : 'Deleted'} ${what}.`, removed)
     onClose(true)
   }
   const what = queues.length === 1 ? `queue ${nameOf(queues[0])}` : plural(queues.length, 'queue')
@@ -75,7 +78,7 @@ export function Removal({ kind, queues, onClose }: { kind: 'purge' | 'delete'; q
       {current ? (
         <>
           <p>
-            {isUnknown ? <><strong>An unknown number of messages</strong> is lost: a leader did not reply.</> : lost === 0 ? 'No message is lost.' : <><strong>{plural(lost, 'message')}</strong> {lost === 1 ? 'is' : 'are'} lost.</>}
+            {isUnknown ? <><strong>An unknown number of messages</strong> is removed: a leader did not reply.</> : lost === 0 ? 'No message is lost.' : <><strong>{plural(lost, 'message')}</strong> {lost === 1 ? 'is' : 'are'} removed.</>}
             {!isPurge && consumers > 0 && ` ${plural(consumers, 'consumer')} ${consumers === 1 ? 'is' : 'are'} cancelled.`}
             {isPurge && ' Unacknowledged messages stay.'}
           </p>

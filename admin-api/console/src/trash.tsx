@@ -1,0 +1,119 @@
+import { useState } from 'preact/hooks'
+import { call, useFigures } from './api'
+import { bytes, count, moment, plural, settingLines } from './format'
+import { Dialog, Form, Problem, Question, Table, Text } from './parts'
+import { link } from './route'
+
+export interface Entry {
+  id: string
+  vhost: string
+  vhost_deleted: boolean
+  queue: string
+  cause: keyof typeof CAUSES
+  /** Empty for the operator key, and missing for the broker itself. */
+  user?: string
+  time_ms: number
+  expires_ms: number
+  messages: number
+  restored: number
+  remaining: number
+  bytes: number
+  state: 'kept' | 'restoring' | 'restored' | 'yielded'
+  target: string
+  note: string
+  arguments: Record<string, unknown>
+  bindings: unknown[]
+}
+
+export const TRASH = 'quorate/v1/trash'
+
+const CAUSES = { purged: 'Purged', deleted: 'Deleted', expired: 'Expired', auto_deleted: 'Auto-deleted', vhost_deleted: 'Deleted with its virtual host' }
+
+/** Begins a restore. Returns a sentence if bindings could not return. */
+export async function restore(id: string, to = '') {
+  const begun = await call<{ entry: Entry; bindings_skipped: number; reasons: string[] }>('POST', `${TRASH}/${id}/restore`, { to })
+  return begun.bindings_skipped === 0 ? '' : `${plural(begun.bindings_skipped, 'binding')} of ${begun.entry.target} could not return: ${begun.reasons.join('; ')}.`
+}
+
+function State({ entry }: { entry: Entry }) {
+  const target = <a href={link('queues', entry.vhost, entry.target)}>{entry.target}</a>
+  const note = entry.note && <span class="problem"> ({entry.note})</span>
+  switch (entry.state) {
+    case 'kept':
+      return <>Kept until {moment(entry.expires_ms / 1000)}{note}</>
+    case 'restoring':
+      return <>{count(entry.restored)} restored into {target} so far{note}</>
+    case 'restored':
+      return <>Restored into {target}</>
+    case 'yielded':
+      return <>Removed to make room{note}</>
+  }
+}
+
+function Restoration({ entry, onClose }: { entry: Entry; onClose: (warning?: string) => void }) {
+  const bindings = useFigures<Entry>(`${TRASH}/${entry.id}`, 60_000).value?.bindings
+  const [to, setTo] = useState('')
+  const settings = settingLines(entry.arguments).replaceAll('\n', ', ')
+  return (
+    <Dialog title={`Restore ${entry.queue}`} onClose={onClose}>
+      <p class="quiet">The queue had {bindings ? plural(bindings.length, 'binding') : '…'} and {settings ? `the arguments ${settings}` : 'no arguments'}.</p>
+      {entry.vhost_deleted && <p>Its virtual host was deleted. The users of a new virtual host {entry.vhost} will be able to read the messages.</p>}
+      <Form action={async () => onClose(await restore(entry.id, to))} submit={`Restore ${plural(entry.remaining, 'message')}`} onCancel={onClose}>
+        <Text label="Another name" value={to} onValue={setTo} hint="Leave it empty for the old queue. A missing queue is declared." />
+      </Form>
+    </Dialog>
+  )
+}
+
+/** What purges and deletions have removed. */
+export function Trash() {
+  const trash = useFigures<{ entries: Entry[]; silent_shards: number[] }>(TRASH)
+  const [filter, setFilter] = useState('')
+  const [restored, setRestored] = useState<Entry>()
+  const [dropped, setDropped] = useState<Entry>()
+  const [warning, setWarning] = useState<string>()
+  const close = (text?: string) => {
+    setWarning(text)
+    setRestored(undefined)
+    setDropped(undefined)
+    trash.refresh()
+  }
+  const silent = trash.value?.silent_shards ?? []
+  return (
+    <>
+      <header><h1>Trash</h1></header>
+      <Text label="Filter by queue" value={filter} onValue={setFilter} />
+      <Problem error={trash.error} />
+      {warning && <p class="problem" role="alert">{warning}</p>}
+      {silent.length > 0 && <p class="problem">Entries may be missing, because these shards have not answered: {silent.join(', ')}.</p>}
+      <Table<Entry>
+        label="Trash"
+        items={trash.value?.entries.filter((one) => one.queue.includes(filter))}
+        keyOf={(one) => one.id}
+        empty={filter ? 'No entries match the filter.' : 'Empty. The messages of a purged or deleted queue wait here, so that you can restore them.'}
+        columns={[
+          { name: 'Queue', cell: (one) => <><bdi>{one.queue}</bdi>{(one.vhost !== '/' || one.vhost_deleted) && <span class="quiet"> in {one.vhost_deleted && 'the deleted '}<bdi>{one.vhost}</bdi></span>}</> },
+          { name: 'Messages', number: true, cell: (one) => count(one.messages) },
+          { name: 'Size', number: true, wide: true, cell: (one) => (one.remaining > 0 ? bytes(one.bytes) : '–') },
+          { name: 'What happened', wide: true, cell: (one) => <>{CAUSES[one.cause]}{typeof one.user === 'string' && <> by <bdi>{one.user || 'the operator'}</bdi></>}, {moment(one.time_ms / 1000)}</> },
+          { name: 'State', cell: (one) => <State entry={one} /> },
+          {
+            name: '',
+            cell: (one) => one.remaining > 0 && (
+              <div class="actions">
+                <button type="button" onClick={() => setRestored(one)}>Restore …<span class="hidden"> {one.queue}</span></button>
+                <button type="button" onClick={() => setDropped(one)}>Drop …<span class="hidden"> {one.queue}</span></button>
+              </div>
+            ),
+          },
+        ]}
+      />
+      {restored && <Restoration entry={restored} onClose={close} />}
+      {dropped && (
+        <Question title={`Drop the entry of ${dropped.queue}?`} submit="Drop for ever" action={() => call('DELETE', `${TRASH}/${dropped.id}`)} onClose={close}>
+          This removes <strong>{plural(dropped.remaining, 'message')}</strong> for ever.
+        </Question>
+      )}
+    </>
+  )
+}

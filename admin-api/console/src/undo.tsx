@@ -1,0 +1,79 @@
+import { useEffect, useState } from 'preact/hooks'
+import { forEach, useFigures } from './api'
+import { count, plural } from './format'
+import { Form, Problem } from './parts'
+import { link } from './route'
+import { type Entry, TRASH, restore } from './trash'
+
+/** The answer to a purge or a deletion: its entry in the trash, or why it has none. */
+export interface Removed {
+  entry: string
+  obstacle: string
+}
+
+interface Offer {
+  text: string
+  ids: string[]
+  obstacle?: string
+}
+
+let show: (offer?: Offer) => void = () => {}
+
+/** The offer outlasts the screen that has made it, because a deletion leaves the page of its queue. */
+export function offerUndo(text: string, removed: Removed[]) {
+  const ids = removed.map((one) => one.entry).filter(Boolean)
+  const obstacle = removed.find((one) => one.obstacle)?.obstacle
+  show(ids.length > 0 || obstacle ? { text, ids, obstacle } : undefined)
+}
+
+function Progress({ ids }: { ids: string[] }) {
+  const [isOver, setOver] = useState(false)
+  const { value, error } = useFigures<{ entries: Entry[]; silent_shards: number[] }>(isOver ? null : TRASH, 1000, TRASH)
+  const entries = value?.silent_shards.length === 0 ? value.entries.filter((one) => ids.includes(one.id)) : undefined
+  const hasEnded = entries?.every((one) => one.state !== 'restoring') ?? false
+  useEffect(() => setOver(hasEnded), [hasEnded])
+  const sum = (figure: 'messages' | 'restored') => (entries ?? []).reduce((total, one) => total + one[figure], 0)
+  const note = entries?.find((one) => one.note)?.note
+  return (
+    <>
+      <span>{entries ? `Restored ${count(sum('restored'))} of ${plural(sum('messages'), 'message')}${hasEnded ? '.' : ' …'}` : 'Restoring …'}</span>
+      {entries && entries.length < ids.length && <span class="problem">The trash no longer has the messages of {plural(ids.length - entries.length, 'queue')}.</span>}
+      {note && <span class="problem">The rest has not returned, because {note}.</span>}
+      <Problem error={error} />
+    </>
+  )
+}
+
+function Undo({ offer }: { offer: Offer }) {
+  const [warnings, setWarnings] = useState<string[]>()
+  const undo = async () => {
+    const texts: string[] = []
+    await forEach(offer.ids, (id) => `Entry ${id}`, async (id) => texts.push(await restore(id)))
+    setWarnings(texts.filter(Boolean))
+  }
+  if (warnings) {
+    return <><Progress ids={offer.ids} />{warnings.length > 0 && <span class="problem">{warnings.slice(0, 3).join(' ')}</span>}</>
+  }
+  return (
+    <>
+      <span>{offer.text}</span>
+      {offer.obstacle && <span class="problem">{offer.ids.length > 0 ? 'A part of this' : 'This'} cannot be undone, because {offer.obstacle}.</span>}
+      {offer.ids.length > 0 && <Form action={undo} submit="Undo" />}
+    </>
+  )
+}
+
+/** Offers to undo the last purge or deletion, on every screen, until it is dismissed. */
+export function UndoBar() {
+  const [offer, setOffer] = useState<Offer>()
+  useEffect(() => {
+    show = setOffer
+  }, [])
+  return offer ? (
+    <div class="bar undo" role="group" aria-label="Last removal" aria-live="polite">
+      <Undo key={offer.ids.join()} offer={offer} />
+      <a href={link('trash')}>Open the trash</a>
+      <button type="button" onClick={() => setOffer(undefined)}>Dismiss</button>
+    </div>
+  ) : null
+}
