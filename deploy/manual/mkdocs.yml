@@ -71,6 +71,7 @@ nav:
       - docs/admin.md
       - docs/rabbitmqctl.md
       - docs/repair.md
+      - docs/trash.md
       - docs/moving-queues.md
   - Reference:
       - docs/configuration.md
@@ -99,6 +100,7 @@ nav:
       - docs/design/catalog.md
       - docs/design/forwarding.md
       - docs/design/storage.md
+      - docs/design/trash.md
       - docs/design/replication.md
       - docs/design/elections.md
       - docs/design/flow.md
