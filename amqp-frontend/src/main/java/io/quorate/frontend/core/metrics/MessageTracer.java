@@ -139,6 +139,11 @@ public final class MessageTracer {
       }
 
       @Override
+      public Message withoutTransit(Message numbered) {
+        return format.withoutTransit(numbered);
+      }
+
+      @Override
       public @Nullable Completion watch(QueueDefinition from, Message dead, String reason) {
         return onDeadLetter(from, dead, reason);
       }
