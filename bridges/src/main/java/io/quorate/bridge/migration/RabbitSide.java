@@ -330,11 +330,7 @@ final class RabbitSide implements Side, AutoCloseable {
     }
     for (JsonNode item : all) {
       if (!item.path("consumer_tag").asText().startsWith(Crossing.CONSUMER_TAG)) {
-        JsonNode queue = item.path("queue");
-        counts.merge(
-            new QueueName(queue.path("vhost").asText(), queue.path("name").asText()),
-            1,
-            Integer::sum);
+        counts.merge(QueueName.of(item.path("queue")), 1, Integer::sum);
       }
     }
     return counts;
