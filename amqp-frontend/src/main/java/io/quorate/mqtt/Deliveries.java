@@ -142,7 +142,7 @@ final class Deliveries {
     return retainedOrder;
   }
 
-  /** Clients expect SUBACK before the retained messages. */
+  /** Messages wait while subscriptions change, as the retained ones do for their SUBACK. */
   void hold(boolean isHolding) {
     isHeld = isHolding;
     connection.requestFlush();

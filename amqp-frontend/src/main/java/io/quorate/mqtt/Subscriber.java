@@ -360,8 +360,14 @@ final class Subscriber {
     if (queue != null && !own.isEmpty()) {
       changes.add(unbind(queue, own));
     }
+    // A message with a binding and without a subscription would pass for an operator's, with QoS 1.
+    session.deliveries().hold(true);
     connection.await(
-        all(changes).thenCompose(done -> shared.onLeft(groups)), done -> then.accept(results));
+        all(changes).thenCompose(done -> shared.onLeft(groups)),
+        done -> {
+          session.deliveries().hold(false);
+          then.accept(results);
+        });
   }
 
   /** Removes all bindings of these filters, whoever has made them. */

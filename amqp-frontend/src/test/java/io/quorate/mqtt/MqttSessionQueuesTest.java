@@ -299,6 +299,24 @@ class MqttSessionQueuesTest {
     }
   }
 
+  @Test
+  void a_message_that_gets_its_turn_during_the_unsubscription_keeps_qos_2() throws Exception {
+    leaveSession(id);
+    try (RawMqttClient client = new RawMqttClient(broker.port(), true)) {
+      client.send(receivingOne());
+      assertThat(client.next()).startsWith(RESUMED);
+      subscribe(client, id, 2);
+      publish(QOS_1, id);
+      int first = packetId(client.next());
+      publish(QOS_2, id);
+
+      client.send("4002 %04x a2 %02x 0002 00 %s".formatted(first, 5 + id.length(), idInHex()));
+
+      assertThat(List.of(client.next(), client.next()))
+          .anyMatch(packet -> packet.startsWith("PUBLISH 4 " + id));
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void subscribing_again_restores_a_deleted_binding(boolean isShared) throws Exception {
