@@ -48,7 +48,7 @@ final class CoordinatorLink extends CommandLink {
   CoordinatorLink(Session session, Attach attach) {
     super(session, attach, CREDIT);
     this.context = session.connection().context();
-    this.publishing = new Publishing(session.connection(), true);
+    this.publishing = new Publishing(session.connection(), session.channel(), true);
   }
 
   @Override

@@ -88,7 +88,7 @@ final class PublisherLink extends Link {
     this.broker = context.broker();
     this.flowControl = session.connection().flowControl();
     this.events = session.events();
-    this.publishing = new Publishing(session.connection(), true);
+    this.publishing = new Publishing(session.connection(), session.channel(), true);
     this.target = new PublishTarget(this, publishing);
     this.maxCredit = context.settings().get(AmqpSettings.LINK_CREDIT);
     this.maxMessageBytes = context.settings().size(AmqpSettings.MAX_MESSAGE);

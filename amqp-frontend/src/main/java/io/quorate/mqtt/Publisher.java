@@ -82,7 +82,7 @@ final class Publisher {
     this.connection = connection;
     this.context = connection.context();
     this.flowControl = connection.flowControl();
-    this.publishing = new Publishing(connection, false);
+    this.publishing = new Publishing(connection, 1, false);
     this.handshakes = handshakes;
     this.lateCopies =
         new LateCopies(

@@ -217,7 +217,7 @@ public final class StompConnection implements ClientEndpoint.Protocol {
 
   private void open(Handshake handshake) {
     Queues queues = new Queues(this);
-    Publishing publishing = new Publishing(this, false);
+    Publishing publishing = new Publishing(this, 1, false);
     Deliveries deliveries = new Deliveries(this);
     Subscriptions subscriptions = new Subscriptions(this, queues, deliveries);
     Transactions transactions = new Transactions(this, publishing, deliveries);

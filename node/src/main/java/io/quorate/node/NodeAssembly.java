@@ -242,6 +242,9 @@ final class NodeAssembly implements AutoCloseable {
     if (events != null) {
       started("events", events);
     }
+    Firehose firehose =
+        new Firehose(member.broker(), settings.settings(), name(node), metrics.registry());
+    started("firehose", firehose);
     member.failed().whenComplete((nothing, failure) -> onMemberFailed(failure));
     health.memberStarted(member::ready, member::unreadyReplicas, member.status());
     ShardMetrics shardMetrics = new ShardMetrics(member.status(), metrics.registry());
@@ -274,7 +277,7 @@ final class NodeAssembly implements AutoCloseable {
               tls,
               member.broker(),
               metrics.registry(),
-              new Monitoring(events, tracer));
+              new Monitoring(events, tracer, firehose));
       started("AMQP", amqp);
       member.watchdog().watchThreads(Watchdog.Role.NETWORK, "client connections", amqp::threads);
       if (events != null) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("queues")
 @Timeout(180)
-class QueueFromBackupTest extends TrashFixture {
+class QueueFromBackupTest extends ThreeNodeFixture {
 
   @TempDir Path backup;
 

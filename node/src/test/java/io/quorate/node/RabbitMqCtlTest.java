@@ -170,8 +170,6 @@ class RabbitMqCtlTest {
             "--cluster-join",
             "forget_cluster_node a",
             "quorate node remove",
-            "trace_on",
-            "otel.endpoint",
             "clear_topic_permissions guest ''",
             "expected a name",
             "clear_policy ..",

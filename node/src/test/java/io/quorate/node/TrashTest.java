@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("queues")
 @Timeout(180)
-class TrashTest extends TrashFixture {
+class TrashTest extends ThreeNodeFixture {
 
   private String runPrintedCommand(String output) {
     return quorate.succeed(output.substring(output.indexOf("trash restore")).strip());

@@ -26,6 +26,7 @@ public record VhostItem(JsonItem item) {
         item.flag(
             DefinitionsReader.PROTECTED,
             metadata.flag(DefinitionsReader.PROTECTED, old.isProtected())),
-        old.id());
+        old.id(),
+        item.flag("tracing", old.isTracing()));
   }
 }

@@ -324,7 +324,8 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
         request.hasDefaultQueueType() ? request.getDefaultQueueType() : old.defaultQueueType(),
         old.revision(),
         request.hasProtectedFromDeletion() ? request.getProtectedFromDeletion() : old.isProtected(),
-        old.id());
+        old.id(),
+        old.isTracing());
   }
 
   @Override

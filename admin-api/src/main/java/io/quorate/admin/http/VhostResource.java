@@ -57,7 +57,8 @@ record VhostResource(Services services) implements Routes.Resource {
                     .thenApply(one -> one.get(0)));
     routes
         .put("/vhosts/:name", Operation.PUT_VHOST, "creates or changes a virtual host")
-        .body("description string?", "tags array?", "default_queue_type string?")
+        .body(
+            "description string?", "tags array?", "default_queue_type string?", "tracing boolean?")
         .created(this::put);
     routes
         .delete(
@@ -120,7 +121,7 @@ record VhostResource(Services services) implements Routes.Resource {
         type,
         vhost.isProtected(),
         metadata,
-        false,
+        vhost.isTracing(),
         states,
         quota == null ? null : new Quota(quota, services.broker().vhostBytes().used(vhost.name())),
         figures);

@@ -35,13 +35,13 @@ import io.quorate.amqp.protocol.method.TxCommitOk;
 import io.quorate.amqp.protocol.method.TxRollbackOk;
 import io.quorate.amqp.protocol.method.TxSelectOk;
 import io.quorate.frontend.core.connection.FrontendContext;
+import io.quorate.frontend.core.connection.MessageTap;
 import io.quorate.frontend.core.consuming.AckBatch.Kind;
 import io.quorate.frontend.core.consuming.AckSender;
 import io.quorate.frontend.core.consuming.QueueTransformation;
 import io.quorate.frontend.core.consuming.Subscription;
 import io.quorate.frontend.core.metrics.DropReason;
 import io.quorate.frontend.core.metrics.FrontendMetrics;
-import io.quorate.frontend.core.metrics.MessageTracer;
 import io.quorate.frontend.core.publishing.Transaction;
 import io.quorate.frontend.core.socket.OutputMemory;
 import io.quorate.frontend.message.BasicFormat;
@@ -239,10 +239,7 @@ final class MethodDispatcher {
       methods.reply(new BasicGetEmpty());
       return;
     }
-    MessageTracer tracer = context.monitoring().tracer();
-    if (tracer != null) {
-      tracer.onDelivered(queue, delivery);
-    }
+    new MessageTap(connection.endpoint(), channel).onDelivered(queue, delivery);
     BasicGetOk ok = deliveries.addFetched(queue.ref(), result, delivery, method.noAck());
     Message message =
         BasicFormat.convert(new QueueTransformation(context, queue).apply(delivery.getMessage()));

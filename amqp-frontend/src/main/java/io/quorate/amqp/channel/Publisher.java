@@ -63,7 +63,7 @@ final class Publisher {
       Transaction transaction,
       DirectReplyTo directReplyTo) {
     FrontendContext context = connection.context();
-    this.publishing = new Publishing(connection, false);
+    this.publishing = new Publishing(connection, output.number(), false);
     this.metrics = context.metrics();
     this.flowControl = connection.flowControl();
     this.output = output;

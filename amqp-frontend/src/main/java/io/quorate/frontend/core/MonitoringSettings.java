@@ -25,7 +25,7 @@ public final class MonitoringSettings {
           "events.max-waiting",
           ValueTypes.integer(1, 1_000_000, "events"),
           "10000",
-          "Maximum number of events that wait for their queues. Further ones are dropped.");
+          "Maximum number of events that wait for their queues. Further ones are dropped. The firehose has the same bound, with one message for each 4 KiB.");
 
   private static final Setting<String> TIMESTAMPS =
       GROUP.declare(

@@ -42,6 +42,13 @@ final class ChangeChecks {
     if (state.membership().isLevelTooLow() && !isOfNodes(change)) {
       throw RefusedException.levelTooLow();
     }
+    if (change instanceof CatalogChange.PutVhost c
+        && c.vhost().isTracing()
+        && state.membership().level() < Release.LEVEL_4) {
+      throw new RefusedException(
+          RefusedException.Reason.PRECONDITION_FAILED,
+          "tracing needs all nodes on this release: run 'quorate cluster upgrade'");
+    }
     CatalogChange complete =
         state.withQueueType(change, defaultQueueType); // the log has complete declarations
     CatalogProposal.Builder proposal =

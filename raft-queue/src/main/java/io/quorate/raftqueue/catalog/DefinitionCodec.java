@@ -198,7 +198,8 @@ final class DefinitionCodec {
             .addAllTags(vhost.tags())
             .setId(vhost.id())
             .setRevision(vhost.revision())
-            .setProtectedFromDeletion(vhost.isProtected());
+            .setProtectedFromDeletion(vhost.isProtected())
+            .setTracing(vhost.isTracing());
     if (vhost.defaultQueueType() != null) {
       stored.setDefaultQueueType(vhost.defaultQueueType());
     }
@@ -214,7 +215,8 @@ final class DefinitionCodec {
         stored.hasDefaultQueueType() ? stored.getDefaultQueueType() : null,
         stored.getRevision(),
         stored.getProtectedFromDeletion(),
-        stored.getId());
+        stored.getId(),
+        stored.getTracing());
   }
 
   static StoredUser encode(UserDefinition user) {

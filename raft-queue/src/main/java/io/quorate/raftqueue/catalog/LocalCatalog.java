@@ -517,7 +517,10 @@ public final class LocalCatalog implements Catalog {
               ? List.of()
               : host.routes().exchanges().stream()
                   .map(ExchangeNode::definition)
-                  .filter(exchange -> !exchange.name().equals(Vhost.TRACE)) // nothing traces
+                  .filter(
+                      exchange ->
+                          host.definition().isTracing()
+                              || !exchange.name().equals(VhostDefinition.TRACE_EXCHANGE))
                   .filter(exchange -> !checks.isHidden(vhost, exchange.name()))
                   .sorted(Comparator.comparing(ExchangeDefinition::name))
                   .toList();

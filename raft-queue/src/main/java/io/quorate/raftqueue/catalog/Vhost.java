@@ -42,10 +42,8 @@ final class Vhost {
           "amq.match",
           "headers");
 
-  /** Where RabbitMQ sends copies while it traces. Programs can bind to it, and get nothing. */
-  static final String TRACE = "amq.rabbitmq.trace";
-
-  private static final List<String> OF_LEVEL_2 = List.of(TRACE, BrokerObserver.EXCHANGE);
+  private static final List<String> OF_LEVEL_2 =
+      List.of(VhostDefinition.TRACE_EXCHANGE, BrokerObserver.EXCHANGE);
 
   private final Changes changes;
   private volatile VhostDefinition definition;

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class TraceExchangeTest {
 
   private static final BindingDefinition BINDING =
-      new BindingDefinition("/", Vhost.TRACE, true, "q", "#", Map.of());
+      new BindingDefinition("/", VhostDefinition.TRACE_EXCHANGE, true, "q", "#", Map.of());
 
   @Test
   void aBindingIsRefusedAtLevel1AndSurvivesASnapshotAtLevel2() throws Exception {
@@ -24,7 +24,7 @@ class TraceExchangeTest {
     assertThat(catalog.apply(2, List.of(BINDING.toBind())))
         .singleElement()
         .isInstanceOf(CommandResult.Refused.class);
-    assertThat(restored(catalog).exchange("/", Vhost.TRACE)).isNull();
+    assertThat(restored(catalog).exchange("/", VhostDefinition.TRACE_EXCHANGE)).isNull();
 
     catalog.apply(3, List.of(new CatalogChange.PutMembership(catalog.membership().withLevel(2))));
     catalog.apply(4, List.of(BINDING.toBind()));
@@ -38,7 +38,7 @@ class TraceExchangeTest {
     LocalCatalog catalog = VerdictTest.at(2);
     catalog.apply(1, List.of(new CatalogChange.PutVhost(new VhostDefinition("new", Map.of()))));
 
-    assertThat(catalog.exchange("new", Vhost.TRACE)).isNotNull();
+    assertThat(catalog.exchange("new", VhostDefinition.TRACE_EXCHANGE)).isNotNull();
   }
 
   static LocalCatalog restored(LocalCatalog catalog) throws Exception {

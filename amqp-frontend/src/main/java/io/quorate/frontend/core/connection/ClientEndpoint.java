@@ -199,6 +199,10 @@ public final class ClientEndpoint {
     return context;
   }
 
+  String name() {
+    return socket.figures().name();
+  }
+
   public Peer peer() {
     return peer;
   }

@@ -6,8 +6,8 @@ import io.quorate.frontend.core.connection.ClientEndpoint;
 import io.quorate.frontend.core.connection.ConsumerRoom;
 import io.quorate.frontend.core.connection.CostlyWork;
 import io.quorate.frontend.core.connection.FrontendContext;
+import io.quorate.frontend.core.connection.MessageTap;
 import io.quorate.frontend.core.metrics.DropReason;
-import io.quorate.frontend.core.metrics.MessageTracer;
 import io.quorate.frontend.core.socket.EventQueue;
 import io.quorate.frontend.core.socket.OutputMemory;
 import io.quorate.message.v1.Delivery;
@@ -49,7 +49,7 @@ public class Subscription {
   private final FrontendContext context;
   private final EventQueue events;
   private final OutputMemory memory;
-  private final @Nullable MessageTracer tracer;
+  private final MessageTap tap;
   private final Supplier<Runnable> reportStart;
   private final QueueDefinition queue;
   private final CreditWindow window;
@@ -86,7 +86,7 @@ public class Subscription {
     this.events = connection.events();
     this.memory = connection.outputMemory();
     this.reportStart = () -> connection.endpoint().reportConsumer(channel, asked);
-    this.tracer = context.monitoring().tracer();
+    this.tap = new MessageTap(connection.endpoint(), channel);
     this.queue = queue;
     this.counts = context.broker().messageCounts().of(queue.vhost());
     this.window = CreditWindow.of(context.settings());
@@ -346,9 +346,7 @@ public class Subscription {
     }
     context.metrics().delivered(isSettled, delivery.getRedelivered());
     counts.onDelivered(false, isSettled, delivery.getRedelivered());
-    if (tracer != null) {
-      tracer.onDelivered(queue, delivery);
-    }
+    tap.onDelivered(queue, delivery);
   }
 
   /**

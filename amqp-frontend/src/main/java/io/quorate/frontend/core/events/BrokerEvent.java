@@ -44,6 +44,10 @@ public final class BrokerEvent {
     return new BrokerEvent(key);
   }
 
+  boolean isAlarm() {
+    return key.startsWith("alarm.");
+  }
+
   public BrokerEvent with(String name, Object value) {
     headers.put(name, value instanceof Integer number ? (Object) number.longValue() : value);
     return this;

@@ -1,23 +1,13 @@
 package io.quorate.frontend.core.events;
 
-import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.quorate.frontend.core.MonitoringSettings;
-import io.quorate.frontend.core.routing.Intake;
 import io.quorate.frontend.core.routing.Purpose;
-import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.BrokerObserver;
-import io.quorate.raftqueue.api.CurrentCatalog;
-import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.settings.SettingValues;
-import io.quorate.raftqueue.thread.DaemonThreads;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -31,24 +21,10 @@ import org.slf4j.LoggerFactory;
 public final class EventExchange implements BrokerObserver, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EventExchange.class);
 
-  /** How long a node that stops waits for the events of its closed connections. */
-  private static final long CLOSE_MS = 1_000;
-
   private final Broker broker;
   private final String vhost;
   private final String node;
-  private final int maxWaiting;
-  private final Intake events;
-  private final Intake alarms;
-  private final Counter published;
-  private final Counter dropped;
-
-  /** Events come from threads that must not enter a shard, such as that of the catalog. */
-  private final ExecutorService thread = DaemonThreads.onDemand("quorate-events", 1);
-
-  /** A permit for each event that may still wait. */
-  private final Semaphore room;
-
+  private final NoticePublisher publisher;
   private final long startSeconds = System.currentTimeMillis() / 1_000;
   private final AtomicLong lastId = new AtomicLong();
 
@@ -57,12 +33,7 @@ public final class EventExchange implements BrokerObserver, AutoCloseable {
     this.broker = broker;
     this.vhost = settings.get(MonitoringSettings.EVENTS_VHOST);
     this.node = node;
-    this.events = new Intake(broker, settings, vhost, Purpose.EVENT);
-    this.alarms = new Intake(broker, settings, vhost, Purpose.ALARM);
-    this.maxWaiting = settings.get(MonitoringSettings.EVENTS_MAX_WAITING);
-    this.room = new Semaphore(maxWaiting);
-    this.published = registry.counter("quorate.events", "outcome", "published");
-    this.dropped = registry.counter("quorate.events", "outcome", "dropped");
+    this.publisher = new NoticePublisher(broker, settings, "events", registry);
   }
 
   /**
@@ -129,52 +100,14 @@ public final class EventExchange implements BrokerObserver, AutoCloseable {
   }
 
   private void enqueue(BrokerEvent event) {
-    if (!room.tryAcquire()) {
-      dropped.increment();
-      return;
-    }
-    // now, since only the encoded event has a bounded size
-    Message message = event.toMessage(System.currentTimeMillis());
-    thread.execute(() -> publish(message));
-  }
-
-  /** The thread waits for the catalog, so that the events keep their order. */
-  private void publish(Message message) {
-    try {
-      publish(CurrentCatalog.await(broker).get(), message);
-    } catch (ExecutionException noLeader) {
-      onAnswered(Outcome.REJECTED);
-    } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  private void publish(CurrentCatalog current, Message message) {
-    Intake intake = message.getRoutingKey().startsWith("alarm.") ? alarms : events;
-    Intake.Admitted event = intake.routeEvent(current, message);
-    if (!event.queues().isEmpty() && intake.isBlocked(event.queues())) {
-      onAnswered(Outcome.REJECTED);
-    } else {
-      intake.send(event, this::onAnswered);
-    }
-  }
-
-  private void onAnswered(Outcome outcome) {
-    if (outcome != Outcome.UNROUTED) {
-      (outcome == Outcome.ACCEPTED ? published : dropped).increment();
-    }
-    room.release();
+    publisher.add(
+        vhost,
+        event.isAlarm() ? Purpose.ALARM : Purpose.EVENT,
+        () -> event.toMessage(System.currentTimeMillis()));
   }
 
   @Override
   public void close() {
-    try {
-      if (!room.tryAcquire(maxWaiting, CLOSE_MS, TimeUnit.MILLISECONDS)) {
-        LOG.warn("{} events may be lost: the node stops", maxWaiting - room.availablePermits());
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-    thread.shutdownNow();
+    publisher.close();
   }
 }

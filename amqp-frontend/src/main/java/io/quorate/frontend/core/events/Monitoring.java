@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
  * What watches the clients of a node and their messages. A part that is off is null, so it costs a
  * message one read of a field.
  */
-public record Monitoring(@Nullable EventExchange events, @Nullable MessageTracer tracer) {
-  public static final Monitoring NONE = new Monitoring(null, null);
+public record Monitoring(
+    @Nullable EventExchange events, @Nullable MessageTracer tracer, @Nullable Firehose firehose) {
+  public static final Monitoring NONE = new Monitoring(null, null, null);
 }

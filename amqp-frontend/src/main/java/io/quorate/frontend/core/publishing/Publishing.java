@@ -6,8 +6,8 @@ import io.quorate.frontend.core.connection.ConnectionUser;
 import io.quorate.frontend.core.connection.CostlyWork;
 import io.quorate.frontend.core.connection.FrontendContext;
 import io.quorate.frontend.core.connection.InboundFlowControl;
+import io.quorate.frontend.core.connection.MessageTap;
 import io.quorate.frontend.core.metrics.FrontendMetrics;
-import io.quorate.frontend.core.metrics.MessageTracer;
 import io.quorate.frontend.core.routing.Router;
 import io.quorate.frontend.core.socket.EventQueue;
 import io.quorate.frontend.message.ArrivalTimes;
@@ -52,7 +52,7 @@ public final class Publishing {
   private final InboundFlowControl flowControl;
   private final Router router;
   private final ArrivalTimes arrivals;
-  private final @Nullable MessageTracer tracer;
+  private final MessageTap tap;
   private final boolean hasCredit;
   private boolean isCounted;
 
@@ -69,10 +69,11 @@ public final class Publishing {
   private boolean hasOnlyWaited;
 
   /**
+   * @param channel its number, in a protocol that has channels
    * @param hasCredit whether the protocol holds its publishers back by credit while the broker is
    *     full. Otherwise the connection is not read then
    */
-  public Publishing(ClientEndpoint.Protocol connection, boolean hasCredit) {
+  public Publishing(ClientEndpoint.Protocol connection, int channel, boolean hasCredit) {
     this.endpoint = connection.endpoint();
     this.routing = CostlyWork.of(connection, CostlyWork.Kind.ROUTING);
     this.events = connection.events();
@@ -84,7 +85,7 @@ public final class Publishing {
     this.flowControl = connection.flowControl();
     this.router = new Router(broker, context.settings(), user.vhost(), context.nanoClock());
     this.arrivals = MonitoringSettings.arrivalTimes(context.settings());
-    this.tracer = context.monitoring().tracer();
+    this.tap = new MessageTap(connection.endpoint(), channel);
     this.hasCredit = hasCredit;
   }
 
@@ -278,9 +279,7 @@ public final class Publishing {
     metrics.published(message.getBody().size(), queues.size(), isConfirmable);
     counts.onPublished(message.getExchange(), queues.size());
     answer.isConfirmable = isConfirmable;
-    if (tracer != null) {
-      answer.span = tracer.onPublish(user.vhost(), message, queues.size());
-    }
+    answer.span = tap.onPublished(message, queues);
     answer.isCancellation = options.isCancellation();
     if (queues.isEmpty()) {
       answer.count(Outcome.UNROUTED);
@@ -360,6 +359,7 @@ public final class Publishing {
       List<QueueRef> queues = router.existing(held.queues());
       metrics.published(held.message().getBody().size(), queues.size(), isConfirmable);
       counts.onPublished(held.message().getExchange(), queues.size());
+      tap.onRouted(held.message(), queues);
       if (queues.isEmpty()) {
         counts.onUnroutable(held.mandatory());
         onUnroutable.accept(held);
@@ -380,9 +380,7 @@ public final class Publishing {
     int acked = transaction.acceptedCount();
     CompletableFuture<Void> committed = broker.commit(commit);
     flowControl.charge(commit);
-    if (tracer != null) {
-      tracer.onCommit(user.vhost(), routed, committed);
-    }
+    tap.onCommit(routed, committed);
     events.post(
         committed,
         (done, error) -> {

@@ -26,7 +26,10 @@ public enum Purpose {
   REPLAY(Rule.FILLS_QUEUE),
   /** A message enters a transit queue, on its way out of a cluster that may need the room. */
   TRANSIT(Rule.MAY_BE_MOVED, Rule.IGNORES_ALARMS),
-  /** The broker reports an event. Clients that only connect must not fill the last of a disk. */
+  /**
+   * The broker reports an event, or traces a message. Clients that only connect must not fill the
+   * last of a disk.
+   */
   EVENT,
   /** The broker reports an alarm. */
   ALARM(Rule.IGNORES_ALARMS);

@@ -102,8 +102,6 @@ public final class RabbitMqCtl {
       case "stop_app", "start_app" -> "stop or start the node's process";
       case "reset", "force_reset" ->
           "use 'quorate node remove NODE', and start a new node with an empty data directory";
-      case "trace_on" ->
-          "set otel.endpoint to trace messages, or look at them with 'quorate message'";
       case "eval", "eval_file" -> "it does not run on Erlang; see 'quorate --help'";
       default -> "see 'rabbitmqctl help' and 'quorate --help'";
     };

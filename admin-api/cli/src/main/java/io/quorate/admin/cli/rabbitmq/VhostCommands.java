@@ -27,7 +27,16 @@ final class VhostCommands {
         "disable_vhost_protection_from_deletion NAME",
         call -> change(call, Map.of("protected_from_deletion", false)));
     all.put("delete_vhost NAME", VhostCommands::delete);
-    all.put("trace_off", call -> call.announce("Tracing is always off for vhost", call.vhost()));
+    all.put("trace_on", call -> trace(call, true));
+    all.put("trace_off", call -> trace(call, false));
+  }
+
+  /** Tracing is off in a virtual host that does not exist, so only its start needs one. */
+  private static void trace(Invocation call, boolean isOn) {
+    call.announce((isOn ? "Starting" : "Stopping") + " tracing for vhost", call.vhost());
+    if (isOn || call.hasVhost(call.vhost())) {
+      call.api().put(path("vhosts", call.requireVhost(call.vhost())), Map.of("tracing", isOn));
+    }
   }
 
   private static Map<String, String> metadata(Invocation call) {

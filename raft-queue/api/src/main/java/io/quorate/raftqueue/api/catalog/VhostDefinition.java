@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param isProtected whether its deletion is refused; from level 2 on
  * @param id tells it from a deleted one of the same name; 0 if it was created below level 3. The
  *     catalog assigns it
+ * @param isTracing whether {@link #TRACE_EXCHANGE} gets copies of its messages; from level 4 on
  */
 public record VhostDefinition(
     String name,
@@ -27,7 +28,11 @@ public record VhostDefinition(
     @Nullable String defaultQueueType,
     long revision,
     boolean isProtected,
-    long id) {
+    long id,
+    boolean isTracing) {
+
+  /** The internal topic exchange of RabbitMQ's firehose. */
+  public static final String TRACE_EXCHANGE = "amq.rabbitmq.trace";
 
   public static final String MAX_CONNECTIONS = "max-connections";
   public static final String MAX_QUEUES = "max-queues";
@@ -50,26 +55,26 @@ public record VhostDefinition(
       List<String> tags,
       @Nullable String defaultQueueType,
       long revision) {
-    this(name, limits, description, tags, defaultQueueType, revision, false, 0);
+    this(name, limits, description, tags, defaultQueueType, revision, false, 0, false);
   }
 
   public VhostDefinition withProtection(boolean other) {
     return new VhostDefinition(
-        name, limits, description, tags, defaultQueueType, revision, other, id);
+        name, limits, description, tags, defaultQueueType, revision, other, id, isTracing);
   }
 
   public VhostDefinition withLimits(Map<String, Long> others) {
     return new VhostDefinition(
-        name, others, description, tags, defaultQueueType, revision, isProtected, id);
+        name, others, description, tags, defaultQueueType, revision, isProtected, id, isTracing);
   }
 
   public VhostDefinition withId(long other) {
     return new VhostDefinition(
-        name, limits, description, tags, defaultQueueType, revision, isProtected, other);
+        name, limits, description, tags, defaultQueueType, revision, isProtected, other, isTracing);
   }
 
   public VhostDefinition withRevision(long other) {
     return new VhostDefinition(
-        name, limits, description, tags, defaultQueueType, other, isProtected, id);
+        name, limits, description, tags, defaultQueueType, other, isProtected, id, isTracing);
   }
 }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * one.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-abstract class TrashFixture {
+abstract class ThreeNodeFixture {
 
   static final Map<String, Object> STREAM = Map.of("x-queue-type", "stream");
 
