@@ -27,6 +27,6 @@ public record VhostItem(JsonItem item) {
             DefinitionsReader.PROTECTED,
             metadata.flag(DefinitionsReader.PROTECTED, old.isProtected())),
         old.id(),
-        item.flag("tracing", old.isTracing()));
+        old.isTracing());
   }
 }

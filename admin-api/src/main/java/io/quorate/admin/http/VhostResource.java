@@ -130,7 +130,14 @@ record VhostResource(Services services) implements Routes.Resource {
   private CompletableFuture<Boolean> put(Call call) {
     return services
         .accounts()
-        .putVhost(call.user(), call.path("name"), false, new VhostItem(call.body())::applyTo);
+        .putVhost(
+            call.user(),
+            call.path("name"),
+            false,
+            old ->
+                new VhostItem(call.body())
+                    .applyTo(old)
+                    .withTracing(call.body().flag("tracing", old.isTracing())));
   }
 
   private CompletableFuture<?> delete(Call call) {

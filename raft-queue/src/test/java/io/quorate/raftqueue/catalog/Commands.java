@@ -166,12 +166,21 @@ final class Commands {
             Arbitraries.of(List.<String>of(), List.of("b", "a")),
             Arbitraries.of("classic", "quorum").injectNull(0.5),
             Arbitraries.of(0L, 0L, 0L, 0L, 1L, 2L, 3L),
+            RARELY,
             RARELY)
         .as(
-            (name, values, description, tags, type, revision, isProtected) ->
+            (name, values, description, tags, type, revision, isProtected, isTracing) ->
                 new PutVhost(
                     new VhostDefinition(
-                        name, values, description, tags, type, revision, isProtected, 0)));
+                        name,
+                        values,
+                        description,
+                        tags,
+                        type,
+                        revision,
+                        isProtected,
+                        0,
+                        isTracing)));
   }
 
   private static Arbitrary<CatalogChange> users() {

@@ -78,15 +78,14 @@ public final class Firehose implements AutoCloseable {
   }
 
   private void add(Client client, String key, Message message, Map<String, ?> ofStep) {
-    publisher.add(
-        client.vhost(),
-        Purpose.EVENT,
-        () -> copy(client, key, BasicFormat.convert(message), ofStep));
+    publisher.add(client.vhost(), Purpose.EVENT, () -> copy(client, key, message, ofStep));
   }
 
-  private @Nullable Message copy(Client client, String key, Message basic, Map<String, ?> ofStep) {
+  private @Nullable Message copy(
+      Client client, String key, Message message, Map<String, ?> ofStep) {
     Map<String, @Nullable Object> headers = new LinkedHashMap<>();
     try {
+      Message basic = BasicFormat.convert(message);
       headers.put("exchange_name", basic.getExchange());
       headers.put(
           "routing_keys",

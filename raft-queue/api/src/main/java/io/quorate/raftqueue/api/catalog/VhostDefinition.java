@@ -63,6 +63,11 @@ public record VhostDefinition(
         name, limits, description, tags, defaultQueueType, revision, other, id, isTracing);
   }
 
+  public VhostDefinition withTracing(boolean other) {
+    return new VhostDefinition(
+        name, limits, description, tags, defaultQueueType, revision, isProtected, id, other);
+  }
+
   public VhostDefinition withLimits(Map<String, Long> others) {
     return new VhostDefinition(
         name, others, description, tags, defaultQueueType, revision, isProtected, id, isTracing);
