@@ -587,7 +587,8 @@ class QuorateTest {
 
   @Test
   void invalidUsageHasExitCode2AndTheExpectedValues() {
-    assertUsage("missing command: expected cluster, node, shard, queue, stream, exchange, binding");
+    assertUsage(
+        "missing command: expected cluster, node, shard, queue, stream, trash, exchange, binding");
     assertUsage("missing command", "queue");
     assertUsage("'lst'", "queue", "lst");
     assertUsage("Missing required parameters: 'SHARD', 'NODE'", "shard", "transfer-leader");

@@ -16,7 +16,7 @@ import net.jqwik.api.Property;
 class ArrivalsTest {
   private static final long START_MS = 1_800_000_000_000L;
 
-  private final QueueMessages messages = new ShardState().createQueue(1, false).messages();
+  private final QueueMessages messages = new ShardState().createQueue(1, false, 0).messages();
 
   private static Arrivals empty() {
     return new Arrivals(ArrivalsRecord.getDefaultInstance());
@@ -28,7 +28,7 @@ class ArrivalsTest {
 
   @Property(tries = 60)
   void eachMessageKeepsItsTimeThroughSnapshots(@ForAll long seed) {
-    QueueMessages queue = new ShardState().createQueue(1, false).messages();
+    QueueMessages queue = new ShardState().createQueue(1, false, 0).messages();
     Random random = new Random(seed);
     TreeMap<Long, Long> model = new TreeMap<>();
     Arrivals straight = empty();

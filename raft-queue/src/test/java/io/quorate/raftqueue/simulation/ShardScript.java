@@ -553,7 +553,7 @@ final class ShardScript {
         frontend(node)
             .client
             .requests()
-            .delete(QUEUE, condition, words.contains("as-guest") ? "guest" : null),
+            .delete(QUEUE, condition, words.contains("as-guest") ? "guest" : null, false),
         ShardScript::describe);
   }
 

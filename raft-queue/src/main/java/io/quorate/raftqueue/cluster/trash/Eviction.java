@@ -132,7 +132,12 @@ final class Eviction {
         (origin, own) -> {
           own.sort(LATEST_FIRST);
           boolean isProgram =
-              own.stream().filter(entry -> !Part.isRestored(entry.summary())).count() > FEW;
+              own.stream()
+                      .filter(entry -> !Part.isRestored(entry.summary()))
+                      .map(Part::removal)
+                      .distinct()
+                      .count()
+                  > FEW;
           Map<Long, Set<Long>> actsByVhost = new HashMap<>();
           for (int i = 0; i < own.size(); i++) {
             Part entry = own.get(i);

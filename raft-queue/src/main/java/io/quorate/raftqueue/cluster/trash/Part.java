@@ -61,7 +61,10 @@ record Part(int shard, TrashSummary summary) {
     Part last = ordered.get(ordered.size() - 1);
     return new TrashEntry(
         last.id(),
-        ordered.stream().map(Part::id).toList(),
+        ordered.stream()
+            .sorted(Comparator.comparing(part -> part.summary().getRemaining() > 0))
+            .map(Part::id)
+            .toList(),
         TrashLabels.decode(label),
         label.getVhostId(),
         TrashEntry.Cause.valueOf(disposal.getCause().name()),

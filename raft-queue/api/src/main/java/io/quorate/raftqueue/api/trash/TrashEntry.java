@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * What one purge or deletion has removed. Times are in milliseconds since 1970.
  *
- * @param parts what the shards keep of the transit queues and of the queue, in the order of their
- *     messages
+ * @param parts what the shards keep of the transit queues and of the queue: the empty ones, then
+ *     the others in the order of their messages
  * @param vhostId tells its virtual host from a later one of the same name
  * @param user empty for the operator, and null for the broker
  * @param messages how many it began with
