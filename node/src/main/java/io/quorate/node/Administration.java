@@ -6,6 +6,9 @@ import io.quorate.admin.http.HttpApi;
 import io.quorate.admin.http.HttpSettings;
 import io.quorate.admin.service.LocalReports;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.service.diagnosis.AuditFiles;
+import io.quorate.admin.service.diagnosis.ClusterAudit;
+import io.quorate.admin.service.diagnosis.ClusterReport;
 import io.quorate.frontend.core.admin.AdminMessages;
 import io.quorate.logins.OpenIdClient;
 import io.quorate.node.config.Configuration;
@@ -31,11 +34,13 @@ import org.jspecify.annotations.Nullable;
 final class Administration implements AutoCloseable {
 
   private final Configuration settings;
-  private final Path operatorKey;
+  private final Path data;
   private final @Nullable ServerTls tls;
   private final ClusterMember member;
   private final RunningNode node;
   private final Bridges bridges;
+  private final ReportFiles report;
+  private @Nullable AuditFiles audit;
   private @Nullable Services services;
   private @Nullable AdminServer admin;
   private @Nullable HttpApi api;
@@ -43,22 +48,24 @@ final class Administration implements AutoCloseable {
   private volatile boolean hasUsers;
 
   /**
-   * @param operatorKey file with the key, created if it does not exist
+   * @param data the data directory, which gets the operator key and the audit files
    * @param tls null without encryption
    */
   Administration(
       Configuration settings,
-      Path operatorKey,
+      Path data,
       @Nullable ServerTls tls,
       ClusterMember member,
       RunningNode node,
-      Bridges bridges) {
+      Bridges bridges,
+      ReportFiles report) {
     this.settings = settings;
-    this.operatorKey = operatorKey;
+    this.data = data;
     this.tls = tls;
     this.member = member;
     this.node = node;
     this.bridges = bridges;
+    this.report = report;
   }
 
   /**
@@ -71,7 +78,7 @@ final class Administration implements AutoCloseable {
       return;
     }
     String host = settings.get(NodeSettings.BIND_HOST);
-    OperatorKey key = OperatorKey.readOrCreate(operatorKey);
+    OperatorKey key = OperatorKey.readOrCreate(data.resolve(NodeAssembly.OPERATOR_KEY));
     AdminMessages messages = new AdminMessages(member.broker(), settings.settings());
     Services shared =
         Services.create(
@@ -83,6 +90,9 @@ final class Administration implements AutoCloseable {
             key,
             () -> hasUsers);
     services = shared;
+    audit = new AuditFiles(data, member.status().nodeId());
+    new ClusterAudit(shared).offer(audit);
+    new ClusterReport(shared).offer(report);
     new LocalReports(shared, node).start();
     admin = AdminServer.start(host, tls, shared);
     int maxConnections = settings.get(NodeSettings.HTTP_MAX_CONNECTIONS);
@@ -146,6 +156,9 @@ final class Administration implements AutoCloseable {
     }
     if (services != null) {
       services.close();
+    }
+    if (audit != null) {
+      audit.close();
     }
   }
 }

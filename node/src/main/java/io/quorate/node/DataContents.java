@@ -1,5 +1,6 @@
 package io.quorate.node;
 
+import io.quorate.admin.service.diagnosis.AuditFiles;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;
 import io.quorate.node.lifecycle.DataDirectory;
@@ -40,6 +41,7 @@ final class DataContents {
           DataDirectory.IDENTITY_FILE,
           NodeAssembly.OPERATOR_KEY,
           PortsFile.NAME,
+          AuditFiles.DIRECTORY,
           CLUSTER,
           "cluster/incarnation",
           "cluster/level",

@@ -9,6 +9,7 @@ import io.quorate.bridge.run.BridgeService;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.MonitoringSettings;
 import io.quorate.frontend.core.events.EventExchange;
+import io.quorate.frontend.core.events.Firehose;
 import io.quorate.frontend.core.events.Monitoring;
 import io.quorate.frontend.core.metrics.MessageTracer;
 import io.quorate.frontend.message.DeathHeaders;
@@ -261,7 +262,13 @@ final class NodeAssembly implements AutoCloseable {
     member.watchdog().watchThreads(Watchdog.Role.BRIDGES, "bridges", bridges::threads);
     administration =
         new Administration(
-            settings, data.path().resolve(OPERATOR_KEY), tls, member, running, bridges);
+            settings,
+            data.path(),
+            tls,
+            member,
+            running,
+            bridges,
+            new ReportFiles(settings, metrics::text));
     started("administration", administration);
     if (!isAdministeredOnDemand) {
       administration.start();

@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- Included by logback.xml when audit.file is set. -->
 <included>
-  <appender name="AUDIT" class="ch.qos.logback.core.rolling.RollingFileAppender">
+  <appender name="AUDIT" class="io.quorate.node.lifecycle.FollowingFileAppender">
     <file>${quorate.audit.file}</file>
     <rollingPolicy class="ch.qos.logback.core.rolling.SizeAndTimeBasedRollingPolicy">
       <fileNamePattern>${quorate.audit.file}.%d{yyyy-MM-dd}.%i</fileNamePattern>

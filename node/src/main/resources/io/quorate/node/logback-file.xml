@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- Included by logback.xml when log.file is set. -->
 <included>
-  <appender name="FILE" class="ch.qos.logback.core.rolling.RollingFileAppender">
+  <appender name="FILE" class="io.quorate.node.lifecycle.FollowingFileAppender">
     <file>${quorate.log.file}</file>
     <rollingPolicy class="ch.qos.logback.core.rolling.SizeAndTimeBasedRollingPolicy">
       <fileNamePattern>${quorate.log.file}.%d{yyyy-MM-dd}.%i</fileNamePattern>

@@ -9,6 +9,7 @@
       <format>${quorate.log.format:-text}</format>
     </encoder>
   </appender>
+  <appender name="RECENT" class="io.quorate.node.lifecycle.RecentLog$Keeper"/>
 
   <!-- Libraries say little of use below a warning. -->
   <logger name="io.netty" level="WARN"/>
@@ -24,6 +25,7 @@
 
   <root level="${quorate.log.level:-info}">
     <appender-ref ref="CONSOLE"/>
+    <appender-ref ref="RECENT"/>
   </root>
   <include optional="true" resource="io/quorate/node/logback-${quorate.log.to:-console}.xml"/>
   <include optional="true" resource="io/quorate/node/logback-audit-${quorate.audit.to:-log}.xml"/>

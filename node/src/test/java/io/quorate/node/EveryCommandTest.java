@@ -244,6 +244,9 @@ class EveryCommandTest {
     command.args().stream()
         .filter(one -> one.required() && one.group() == null && !least.contains(one))
         .forEach(least::add);
+    if (name(command).equals("report")) {
+      least.addAll(command.positionalParameters()); // else it writes into the checkout
+    }
     List<List<ArgSpec>> all = new ArrayList<>(List.of(least));
     List<ArgSpec> others =
         command.args().stream()
@@ -307,6 +310,7 @@ class EveryCommandTest {
       case "VHOST", "--vhost" -> scene.vhost();
       case "BODY" -> "{}";
       case "CONSUMER",
+          "TEXT",
           "CONNECTION",
           "--reason",
           "--description",
@@ -325,7 +329,7 @@ class EveryCommandTest {
       case "SHARD", "--shard", "PLACE", "--before" -> "0";
       case "--from" -> group.equals("binding") ? "shop" : "0";
       case "--accept-loss-of" -> "2";
-      case "--wait" -> "1s";
+      case "--wait", "--since" -> "1s";
       case "--timeout" -> "1m";
       case "--filter" -> "ready>0";
       case "--type" -> group.equals("queue") ? "quorum" : "topic";

@@ -150,7 +150,7 @@ class ModuleDirectionTest {
           .resideInAPackage("io.quorate.admin..")
           .should()
           .accessTargetWhere(
-              ofBroker("publish", "commit", "consume", "get", "purge", "purgeToTrash", "delete"))
+              ofBroker("publish", "commit", "consume", "get", "purge", "purgeBy", "delete"))
           .because("Messages and VhostOperations have the rules of clients");
 
   @ArchTest

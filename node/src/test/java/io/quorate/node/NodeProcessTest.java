@@ -377,6 +377,85 @@ class NodeProcessTest {
         .doesNotContain("hunter", "password");
   }
 
+  private Process startReady(String arguments) throws Exception {
+    Process node = start(("--data-dir " + directory.resolve("data") + " " + arguments).split(" "));
+    readUntil(node.inputReader(StandardCharsets.UTF_8), " is ready: ", new StringBuilder());
+    return node;
+  }
+
+  @Test
+  void theAuditLogOutlastsARotationAndAKill() throws Exception {
+    Path audit = directory.resolve("audit.log");
+    Path log = directory.resolve("node.log");
+    int admin = Integer.parseInt(freePort());
+    String amqp = freePort();
+    String arguments =
+        "--raft-port %s --amqp-port %s --admin-port %s --audit-file %s --log-file %s"
+            .formatted(freePort(), amqp, admin, audit, log);
+    Process node = startReady(arguments);
+    Files.move(audit, directory.resolve("audit.log.1"));
+    Files.move(log, directory.resolve("node.log.1"));
+    Files.createFile(log);
+
+    connect(amqp, "guest", "guest").close();
+    CommandCalls.run(admin, "queue declare before", true);
+    NodeFixture.awaitAsserted(
+        () -> assertThat(CommandCalls.run(admin, "audit", true)).contains("before"));
+    assertThat(audit).content().contains("before");
+    assertThat(log).content().contains("opened: user 'guest'");
+    node.destroyForcibly().waitFor();
+    startReady(arguments);
+    CommandCalls.run(admin, "queue declare after", true);
+
+    NodeFixture.awaitAsserted(
+        () ->
+            assertThat(CommandCalls.run(admin, "audit", true))
+                .containsSubsequence("before", "after"));
+  }
+
+  @Test
+  void aReportHasTheLogButNoPlantedSecret() throws Exception {
+    int admin = Integer.parseInt(freePort());
+    String amqp = freePort();
+    String apiPort = freePort();
+    Path settings =
+        Files.writeString(
+            directory.resolve("quorate.conf"),
+            "otel.headers = key=hunter1\noauth.token-parameters = assertion=hunter2\noauth.metadata-url = https://u:hunter3@127.0.0.1/x?key=hunter4\n");
+    startReady(
+        "--raft-port %s --amqp-port %s --admin-port %s --api-port %s --config %s"
+            .formatted(freePort(), amqp, admin, apiPort, settings));
+    ApiCalls api = new ApiCalls("http://127.0.0.1:" + apiPort + "/api/", "guest:guest");
+    String hash = ApiCalls.quickHash("hunter5");
+    api.succeed("PUT", "users/ann", "{'password_hash':'%s','tags':''}".formatted(hash));
+    api.succeed("PUT", "users/bob", "{'password':'hunter6','tags':''}");
+    api.succeed("PUT", "global-parameters/vault", "{'value':{'token':'hunter7'}}");
+    api.succeed(
+        "PUT",
+        "parameters/shovel/%2F/out",
+        "{'value':{'src-uri':'amqp://','src-queue':'outgoing','dest-queue':'b','dest-uri':'amqp://ann:hunter8@127.0.0.1:"
+            + amqp
+            + "'}}");
+    CommandCalls.run(admin, "queue declare orders", true);
+    CommandCalls.run(admin, "message publish orders hunter9 --header token=hunter10", true);
+    assertThatThrownBy(() -> connect(amqp, "eyJhbGciOiJIUzI1NiJ9.hunter11.x", "hunter12"))
+        .isInstanceOf(AuthenticationFailureException.class);
+
+    Map<String, String> report = ReportTest.collect(admin, directory.resolve("data"));
+
+    assertThat(report.get("node-1/log.txt")).contains(" is ready: ", "refused");
+    assertThat(report.get("definitions.json"))
+        .contains("\"src-queue\": \"outgoing\"", "bob")
+        .doesNotContain("salt");
+    String key =
+        Files.readString(directory.resolve("data").resolve(NodeAssembly.OPERATOR_KEY)).strip();
+    report.forEach(
+        (name, text) ->
+            assertThat(text.lines())
+                .as(name)
+                .noneMatch(line -> Stream.of("hunter", hash, key).anyMatch(line::contains)));
+  }
+
   private static String text(JsonObject event, String field) {
     return event.get(field).getAsString();
   }

@@ -170,6 +170,8 @@ class RabbitMqCtlTest {
             "--cluster-join",
             "forget_cluster_node a",
             "quorate node remove",
+            "report",
+            "quorate report",
             "clear_topic_permissions guest ''",
             "expected a name",
             "clear_policy ..",

@@ -105,7 +105,15 @@ public final class Definitions {
    */
   public void exportTo(@Nullable String vhost, Writer out) throws IOException {
     requireVhost(vhost);
-    new DefinitionsWriter(broker.catalog(), componentsOf(bridges), vhost, out).write();
+    new DefinitionsWriter(broker.catalog(), componentsOf(bridges), vhost, true, out).write();
+  }
+
+  /**
+   * Writes all definitions for strangers: without password hashes, and without those values of
+   * parameters that can be secret.
+   */
+  public void exportWithoutSecretsTo(Writer out) throws IOException {
+    new DefinitionsWriter(broker.catalog(), componentsOf(bridges), null, false, out).write();
   }
 
   private void requireVhost(@Nullable String vhost) {

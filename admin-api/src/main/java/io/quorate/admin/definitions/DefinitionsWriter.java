@@ -21,11 +21,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Collection;
 import java.util.Date;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the catalog as RabbitMQ exports its definitions, one definition after the other. */
@@ -34,16 +36,31 @@ final class DefinitionsWriter {
   /** Names of exchanges and queues that clients cannot declare. */
   private static final String RESERVED = "amq.";
 
+  /**
+   * The keys of a parameter whose texts are only names and modes. Any other can hold a password or
+   * a token.
+   */
+  private static final Pattern OPEN_KEY =
+      Pattern.compile(
+          "(src-|dest-)?(queue|exchange|exchange-key|protocol|delete-after)|ack-mode|upstream");
+
   private final Catalog catalog;
   private final Set<String> components;
   private final @Nullable String vhost;
+  private final boolean hasSecrets;
   private final JsonWriter out;
 
   /**
    * @param components of the parameters that are written
    * @param vhost null for the whole cluster
    */
-  DefinitionsWriter(Catalog catalog, Set<String> components, @Nullable String vhost, Writer out) {
+  DefinitionsWriter(
+      Catalog catalog,
+      Set<String> components,
+      @Nullable String vhost,
+      boolean hasSecrets,
+      Writer out) {
+    this.hasSecrets = hasSecrets;
     this.components = components;
     this.catalog = catalog;
     this.vhost = vhost;
@@ -103,7 +120,7 @@ final class DefinitionsWriter {
     out.name("users").beginArray();
     for (UserDefinition user : users) {
       out.beginObject().name("name").value(user.name());
-      writePassword(user.password());
+      writePassword(hasSecrets ? user.password() : null);
       writeTexts("tags", new TreeSet<>(user.tags()));
       writeTable("limits", new TreeMap<>(user.limits()));
       out.endObject();
@@ -157,7 +174,7 @@ final class DefinitionsWriter {
     out.name("global_parameters").beginArray();
     for (Map.Entry<String, Object> global : new GlobalParameters(catalog).all().entrySet()) {
       out.beginObject().name("name").value(global.getKey()).name("value");
-      writeValue(global.getValue());
+      writeValue(shown(global.getValue()));
       out.endObject();
     }
     out.endArray();
@@ -226,7 +243,7 @@ final class DefinitionsWriter {
     writeVhost(parameter.vhost());
     out.name("component").value(parameter.component()).name("name").value(parameter.name());
     out.name("value");
-    writeValue(parameter.value());
+    writeValue(shown(parameter.value()));
     if (parameter.isPaused()) {
       out.name(ParametersReader.PAUSED).value(true);
     }
@@ -236,6 +253,24 @@ final class DefinitionsWriter {
       out.name(ParametersReader.USER).value(parameter.user());
     }
     out.endObject();
+  }
+
+  private @Nullable Object shown(@Nullable Object value) {
+    if (hasSecrets || value instanceof Number || value instanceof Boolean) {
+      return value;
+    }
+    if (!(value instanceof Map<?, ?> table)) {
+      return "(hidden)";
+    }
+    Map<Object, @Nullable Object> open = new LinkedHashMap<>();
+    table.forEach(
+        (key, inner) ->
+            open.put(
+                key,
+                inner instanceof String && OPEN_KEY.matcher(String.valueOf(key)).matches()
+                    ? inner
+                    : shown(inner)));
+    return open;
   }
 
   private void writePolicies() throws IOException {

@@ -110,6 +110,7 @@ public final class AdminServer implements AutoCloseable {
             new QueueServiceImpl(replies, services),
             new StreamServiceImpl(replies, services),
             new TrashServiceImpl(replies, services),
+            new DiagnosisServiceImpl(replies, services),
             new ExchangeServiceImpl(replies, services),
             new ClientServiceImpl(replies, services))
         .map(service -> ServerInterceptors.interceptForward(service, interceptors))

@@ -42,8 +42,8 @@ record PolicyResource(Services services, boolean isOperator) implements Routes.R
   public void addTo(Routes routes) {
     String path = isOperator ? "/operator-policies" : "/policies";
     String name = isOperator ? "operator policies" : "policies";
-    Operation set = isOperator ? Operation.CHANGE_OPERATOR_POLICY : Operation.SET_POLICY;
-    Operation delete = isOperator ? Operation.CHANGE_OPERATOR_POLICY : Operation.DELETE_POLICY;
+    Operation set = isOperator ? Operation.SET_OPERATOR_POLICY : Operation.SET_POLICY;
+    Operation delete = isOperator ? Operation.DELETE_OPERATOR_POLICY : Operation.DELETE_POLICY;
     String one = path + "/:vhost/:policy";
     routes.get(path, Operation.LIST_POLICIES, name).list(PolicyView.class, this::list);
     routes

@@ -133,7 +133,7 @@ public final class AdminLogin {
               String reason =
                   "user '%s' may not call %s: expected the tag %s"
                       .formatted(user.name(), call, right.tag());
-              AuditLog.write(call, reason, user.name(), client.host(), "");
+              AuditLog.write(call, operation.action(), reason, user.name(), client.host(), "");
               throw new RefusedException(RefusedException.Reason.ACCESS_REFUSED, reason);
             });
   }
@@ -254,7 +254,7 @@ public final class AdminLogin {
 
   private static void audit(Client client, String call, String reason) {
     if (client.isNamed()) {
-      AuditLog.write(call, reason, client.name(), client.host(), "");
+      AuditLog.write(call, "login", reason, client.name(), client.host(), "");
     }
   }
 

@@ -139,7 +139,7 @@ public final class NodeReports {
   }
 
   /** The nodes whose replies are missing. */
-  List<Integer> nodesWithout(Map<Integer, ?> replies) {
+  public List<Integer> nodesWithout(Map<Integer, ?> replies) {
     return status.nodes().stream()
         .map(ClusterStatus.Node::id)
         .filter(node -> !replies.containsKey(node))

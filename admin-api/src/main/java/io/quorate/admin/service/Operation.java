@@ -18,8 +18,11 @@ import static io.quorate.admin.service.Right.OPEN;
 import static io.quorate.admin.service.Right.POLICYMAKER;
 
 import io.quorate.raftqueue.api.access.AuditLog;
+import java.util.Arrays;
+import java.util.Locale;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +46,8 @@ public enum Operation {
   UPGRADE(ADMINISTRATOR, CHANGE),
   RESET_STATISTICS(ADMINISTRATOR, CHANGE),
   BACKUP(ADMINISTRATOR, EXPORT),
+  LIST_AUDIT(ADMINISTRATOR, READ, LIST),
+  GET_REPORT(ADMINISTRATOR, EXPORT, LIST),
 
   // Queues and streams.
   LIST_QUEUES(MANAGEMENT, DIAGNOSIS),
@@ -96,7 +101,8 @@ public enum Operation {
   PREVIEW_POLICY(MANAGEMENT, DIAGNOSIS),
   SET_POLICY(POLICYMAKER, CHANGE),
   DELETE_POLICY(POLICYMAKER, CHANGE),
-  CHANGE_OPERATOR_POLICY(ADMINISTRATOR, CHANGE),
+  SET_OPERATOR_POLICY(ADMINISTRATOR, CHANGE),
+  DELETE_OPERATOR_POLICY(ADMINISTRATOR, CHANGE),
   LIST_PARAMETERS(POLICYMAKER, DIAGNOSIS),
   GET_PARAMETER(POLICYMAKER, READ),
   SET_PARAMETER(POLICYMAKER, CHANGE, SMALL, "value"),
@@ -217,6 +223,16 @@ public enum Operation {
     return cost;
   }
 
+  /**
+   * Its name in the audit log, whichever API has called it. That is the name of its method in gRPC,
+   * which has no own ones for operator policies.
+   */
+  String action() {
+    return Arrays.stream(name().replace("_OPERATOR", "").split("_"))
+        .map(word -> word.charAt(0) + word.substring(1).toLowerCase(Locale.ROOT))
+        .collect(Collectors.joining());
+  }
+
   CatalogNeed catalogNeed() {
     return kind.need;
   }
@@ -250,6 +266,7 @@ public enum Operation {
       String details = request.get();
       AuditLog.write(
           call,
+          action(),
           failure == null ? "done" : failure,
           user,
           host,

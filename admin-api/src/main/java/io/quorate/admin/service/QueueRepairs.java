@@ -71,7 +71,8 @@ public record QueueRepairs(Services services, UserDefinition user, String vhost,
                   name,
                   vhost,
                   result.targets().isEmpty() ? "" : " to " + result.targets());
-      AuditLog.write("repair", "done", user.name(), "", details);
+      AuditLog.write(
+          "repair", Operation.REPAIR_MESSAGES.action(), "done", user.name(), "", details);
     }
     return result;
   }
@@ -86,7 +87,8 @@ public record QueueRepairs(Services services, UserDefinition user, String vhost,
                   name,
                   vhost,
                   RefusedException.cause(failure).getMessage());
-      AuditLog.write("repair", "failed", user.name(), "", details);
+      AuditLog.write(
+          "repair", Operation.REPAIR_MESSAGES.action(), "failed", user.name(), "", details);
     }
   }
 

@@ -12,6 +12,7 @@ import io.quorate.admin.v1.BridgeServiceGrpc;
 import io.quorate.admin.v1.ClientServiceGrpc;
 import io.quorate.admin.v1.ClusterServiceGrpc;
 import io.quorate.admin.v1.DefinitionsServiceGrpc;
+import io.quorate.admin.v1.DiagnosisServiceGrpc;
 import io.quorate.admin.v1.ExchangeServiceGrpc;
 import io.quorate.admin.v1.MessageServiceGrpc;
 import io.quorate.admin.v1.MigrationServiceGrpc;
@@ -19,6 +20,7 @@ import io.quorate.admin.v1.PolicyServiceGrpc;
 import io.quorate.admin.v1.QueueServiceGrpc;
 import io.quorate.admin.v1.ShardServiceGrpc;
 import io.quorate.admin.v1.StreamServiceGrpc;
+import io.quorate.admin.v1.TrashServiceGrpc;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -38,6 +40,8 @@ class AuthorizationTest {
               PolicyServiceGrpc.getServiceDescriptor(),
               QueueServiceGrpc.getServiceDescriptor(),
               ShardServiceGrpc.getServiceDescriptor(),
+              TrashServiceGrpc.getServiceDescriptor(),
+              DiagnosisServiceGrpc.getServiceDescriptor(),
               StreamServiceGrpc.getServiceDescriptor())
           .<MethodDescriptor<?, ?>>flatMap(service -> service.getMethods().stream())
           .toList();

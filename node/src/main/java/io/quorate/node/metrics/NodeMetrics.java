@@ -99,6 +99,11 @@ public final class NodeMetrics implements AutoCloseable {
     return isPerObject ? withQueues(page, EachQueueMetrics::perObject) : page;
   }
 
+  /** The metrics under their own names only. */
+  public String text() {
+    return page(own -> own.stream().toList()).body();
+  }
+
   /** {@code /metrics/per-object}: RabbitMQ's names only. */
   public Page perObjectPage(RabbitMqMetrics rabbitMq) {
     return withQueues(page(rabbitMq::perObject), EachQueueMetrics::perObject);

@@ -231,12 +231,16 @@ public final class QueueRequests {
   }
 
   public CompletableFuture<Long> purge(QueueRef queue) {
-    return purge(queue, null);
+    return purge(queue, null, null);
   }
 
   /** With a label, the messages go to the trash. */
-  public CompletableFuture<Long> purge(QueueRef queue, @Nullable TrashLabel label) {
+  public CompletableFuture<Long> purge(
+      QueueRef queue, @Nullable String user, @Nullable TrashLabel label) {
     Request.Builder request = Request.newBuilder().setPurge(Empty.getDefaultInstance());
+    if (user != null) {
+      request.setUser(user);
+    }
     return sender
         .apply(queue, label == null ? request : request.setLabel(label))
         .thenApply(Reply::getPurged);

@@ -37,7 +37,7 @@ final class CatalogEvents implements CatalogReplica.Callbacks {
     }
     ShardReplica replica = member.replicas.get(queue.ref().shard());
     if (replica != null) {
-      replica.definitionDeleted(queue.ref().id());
+      replica.definitionDeleted(queue.ref().id(), queue);
     }
   }
 

@@ -481,7 +481,7 @@ public final class QueueState {
   }
 
   /** Why it is closed; null if it is open, or was closed below level 4. */
-  @Nullable Disposal disposal() {
+  public @Nullable Disposal disposal() {
     return disposal;
   }
 

@@ -6,6 +6,7 @@ import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.Quarantine;
 import io.quorate.log.v1.TrashSummary;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.cluster.ReleaseException;
 import io.quorate.raftqueue.queue.ApplyListener;
@@ -423,8 +424,8 @@ public final class ShardReplica implements ReplicatedState {
   }
 
   /** The definition of a queue was deleted. */
-  public void definitionDeleted(long queueId) {
-    onCatalog(() -> agenda.check(queueId), leader -> leader.definitionDeleted(queueId));
+  public void definitionDeleted(long queueId, @Nullable QueueDefinition former) {
+    onCatalog(() -> agenda.check(queueId), leader -> leader.definitionDeleted(queueId, former));
   }
 
   /** A queue has other arguments, or another shard. */

@@ -187,7 +187,7 @@ final class MoveProcess implements ReplicaServices, QueueDefinitions, MoveContex
   }
 
   private void onQueueDeleted(QueueDefinition queue) {
-    replica(queue, replica -> replica.definitionDeleted(queue.ref().id()));
+    replica(queue, replica -> replica.definitionDeleted(queue.ref().id(), queue));
   }
 
   private void replica(QueueDefinition queue, Consumer<ShardReplica> action) {

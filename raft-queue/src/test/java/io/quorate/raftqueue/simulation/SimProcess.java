@@ -476,7 +476,7 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
             long change = sim.catalog().get(catalog++);
             learn(change);
             if (change < 0) {
-              replica.definitionDeleted(-change);
+              replica.definitionDeleted(-change, null);
             }
             replica.catalogChanged();
           }

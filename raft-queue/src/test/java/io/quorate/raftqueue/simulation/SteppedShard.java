@@ -539,7 +539,7 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
   void deleteDefinition(long queue) {
     queues.remove(queue);
-    replica.definitionDeleted(queue);
+    replica.definitionDeleted(queue, null);
   }
 
   /** The node has started again, and its catalog has not learned of the queues yet. */

@@ -13,12 +13,8 @@ import io.quorate.admin.v1.ImportProgress;
 import io.quorate.admin.v1.ImportReport;
 import io.quorate.raftqueue.api.system.TextFile;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -71,7 +67,7 @@ final class DefinitionsCommand extends CommandGroup {
       return;
     }
     try {
-      write(exported, file);
+      PrivateFile.write(exported.concat(ByteString.copyFromUtf8("\n")), file);
     } catch (IOException e) {
       throw AdminException.failed(
           "cannot write the definitions to %s: %s".formatted(file, TextFile.reason(e)));
@@ -88,29 +84,6 @@ final class DefinitionsCommand extends CommandGroup {
       part = AdminClient.read(call, STALL_MS);
     }
     return file;
-  }
-
-  private static void write(ByteString exported, Path file) throws IOException {
-    if (Files.exists(file) && !Files.isRegularFile(file)) {
-      writeInPlace(exported, file); // a pipe or a device must not be replaced
-      return;
-    }
-    Path directory = file.toAbsolutePath().getParent();
-    Path fresh =
-        Files.createTempFile(
-            directory,
-            "definitions",
-            ".new",
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-    writeInPlace(exported, fresh);
-    Files.move(fresh, file, StandardCopyOption.REPLACE_EXISTING);
-  }
-
-  private static void writeInPlace(ByteString exported, Path file) throws IOException {
-    try (OutputStream out = Files.newOutputStream(file)) {
-      exported.writeTo(out);
-      out.write('\n');
-    }
   }
 
   // ---- import

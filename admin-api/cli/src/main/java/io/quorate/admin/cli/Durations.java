@@ -12,13 +12,25 @@ final class Durations implements ITypeConverter<Duration> {
   private static final ValueType<Duration> TIME =
       ValueTypes.duration(Duration.ofMillis(1), Duration.ofHours(1));
 
+  /** Reads an age, which can be far longer than a wait. */
+  static final class Ages implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      return parse(ValueTypes.duration(Duration.ofSeconds(1), Duration.ofDays(366)), text);
+    }
+  }
+
   @Override
   public Duration convert(String text) {
+    return parse(TIME, text);
+  }
+
+  private static Duration parse(ValueType<Duration> type, String text) {
     try {
-      return TIME.parse(text.matches("[0-9]+") ? text + "s" : text);
+      return type.parse(text.matches("[0-9]+") ? text + "s" : text);
     } catch (IllegalArgumentException e) {
       throw new TypeConversionException(
-          "invalid time '" + text + "': expected " + TIME.description());
+          "invalid time '" + text + "': expected " + type.description());
     }
   }
 

@@ -83,6 +83,8 @@ public final class Quorate implements Runnable {
           ConsumerCommand.class,
           MessageCommand.class,
           TopCommand.class,
+          AuditCommand.class,
+          ReportCommand.class,
           PolicyCommand.class,
           BridgeCommand.class,
           UserCommand.class,
@@ -251,7 +253,7 @@ public final class Quorate implements Runnable {
     throw new ParameterException(
         spec.commandLine(),
         "missing command: expected cluster, node, shard, queue, stream, trash, exchange, binding, connection,"
-            + " channel, consumer, message, top, policy, bridge, user, vhost, definitions, backup or migrate");
+            + " channel, consumer, message, top, audit, report, policy, bridge, user, vhost, definitions, backup or migrate");
   }
 
   /** Makes an idempotent call. */

@@ -58,6 +58,7 @@ public final class RabbitMqHints {
           Map.entry("purge_queue", "queue purge NAME"),
           Map.entry("quorum_status", "queue show NAME"),
           Map.entry("restart_shovel", "bridge restart NAME"),
+          Map.entry("report", "report"),
           Map.entry("revive", "node resume NODE"),
           Map.entry("set_operator_policy", "policy set NAME PATTERN KEY=VALUE --operator"),
           Map.entry("set_parameter", "bridge set NAME KEY=VALUE"),

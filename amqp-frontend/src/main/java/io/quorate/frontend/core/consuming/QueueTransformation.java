@@ -168,14 +168,16 @@ public final class QueueTransformation {
     }
   }
 
-  /** Logs at most a line a minute. */
+  /** Logs at most a line a minute, without the problem, which can quote the body. */
   private Message failed(Message message, String problem) {
     context.metrics().transformationFailed();
     long now = System.nanoTime();
     long last = LAST_LOGGED.get();
     if (now - last >= LOG_INTERVAL_NANOS && LAST_LOGGED.compareAndSet(last, now)) {
       LOG.warn(
-          "queue '{}': delivered a message without its transformation: {}", queue.name(), problem);
+          "queue '{}': delivered a message without its transformation: its header {} says why",
+          queue.name(),
+          ERROR);
     }
     String shown =
         problem.length() <= MAX_ERROR_LENGTH ? problem : problem.substring(0, MAX_ERROR_LENGTH);

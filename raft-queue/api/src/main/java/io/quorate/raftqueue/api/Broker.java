@@ -277,10 +277,10 @@ public interface Broker {
   CompletableFuture<Long> purge(QueueRef queue);
 
   /**
-   * Returns a {@link #purge} for a queue and its transit queues, whose messages the {@link #trash}
-   * keeps as one entry of this user.
+   * Returns a user's {@link #purge} for a queue and its transit queues. Unless it is for ever, the
+   * {@link #trash} keeps their messages as one entry.
    */
-  default Function<QueueRef, CompletableFuture<Long>> purgeToTrash(@Nullable String user) {
+  default Function<QueueRef, CompletableFuture<Long>> purgeBy(String user, boolean isForever) {
     return this::purge;
   }
 

@@ -517,10 +517,13 @@ public final class ClusterBroker implements Broker {
   }
 
   @Override
-  public Function<QueueRef, CompletableFuture<Long>> purgeToTrash(@Nullable String user) {
+  public Function<QueueRef, CompletableFuture<Long>> purgeBy(String user, boolean isForever) {
     LongFunction<@Nullable TrashLabel> labels = catalog.catalog().trashLabels().ofPurge(user);
     return queue ->
-        request(queue, client -> client.requests().purge(queue, labels.apply(queue.id())));
+        request(
+            queue,
+            client ->
+                client.requests().purge(queue, user, isForever ? null : labels.apply(queue.id())));
   }
 
   @Override

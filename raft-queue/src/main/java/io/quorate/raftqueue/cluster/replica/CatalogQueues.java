@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.cluster.replica;
 
+import io.quorate.log.v1.Disposal;
 import io.quorate.log.v1.TrashLabel;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.NameRange;
@@ -127,6 +128,12 @@ public final class CatalogQueues implements QueueDefinitions {
   @Override
   public @Nullable TrashLabel tombstone(long queueId) {
     return catalog.trashLabels().tombstone(queueId);
+  }
+
+  @Override
+  public void auditRemoval(
+      long queueId, @Nullable QueueDefinition former, @Nullable Disposal disposal, long messages) {
+    new RemovalAudit(catalog).write(queueId, former, disposal, messages);
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.queue.leader;
 
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.context.LeaderContext;
 import io.quorate.raftqueue.queue.leader.context.Operations;
 import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
@@ -9,6 +11,7 @@ import io.quorate.raftqueue.queue.leader.lifecycle.QueueLeaders;
 import io.quorate.raftqueue.queue.leader.turns.Phase;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a leader does for queues although no client asks: it wakes those on its {@link Agenda},
@@ -91,7 +94,7 @@ final class QueueUpkeep {
         id,
         () -> {
           if (definitions.isDeleted(id)) {
-            definitionDeleted(id);
+            definitionDeleted(id, null);
             return;
           }
           QueueLeader queue = queues.get(id);
@@ -119,11 +122,14 @@ final class QueueUpkeep {
     return true;
   }
 
-  void definitionDeleted(long id) {
+  void definitionDeleted(long id, @Nullable QueueDefinition former) {
+    QueueState stored = context.state().queue(id);
     QueueLeader queue = queues.awake(id);
-    boolean isCreated =
-        context.state().queue(id) != null || (queue != null && queue.deletion().isCreated());
+    boolean isCreated = stored != null || (queue != null && queue.deletion().isCreated());
     if (isCreated && queues.beginDeletion(id)) {
+      if (stored != null) {
+        definitions.auditRemoval(id, former, stored.disposal(), stored.length());
+      }
       context.append(Operations.deletion(id, definitions));
     }
     remove(id);

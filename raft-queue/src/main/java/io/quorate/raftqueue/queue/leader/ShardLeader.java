@@ -6,6 +6,7 @@ import io.quorate.link.v1.ToShard;
 import io.quorate.link.v1.Work;
 import io.quorate.log.v1.Hold;
 import io.quorate.log.v1.Operation;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.Moves;
 import io.quorate.raftqueue.queue.QueueListener;
@@ -235,8 +236,8 @@ public final class ShardLeader implements ApplyListener {
     moves.placesChanged(queueIds);
   }
 
-  public void definitionDeleted(long queueId) {
-    upkeep.definitionDeleted(queueId);
+  public void definitionDeleted(long queueId, @Nullable QueueDefinition former) {
+    upkeep.definitionDeleted(queueId, former);
   }
 
   // ---- react

@@ -236,7 +236,7 @@ public final class VhostOperations {
   /** Unless the purge is for ever, the trash keeps the messages. */
   public CompletableFuture<Long> purgeQueue(String name, boolean isForever) {
     Function<QueueRef, CompletableFuture<Long>> purge =
-        isForever ? broker::purge : broker.purgeToTrash(access.userName());
+        broker.purgeBy(access.userName(), isForever);
     return readableQueue(name)
         .thenCompose(
             found -> ask(found, source -> purgeTransits(source, purge.apply(source.ref()), purge)));
@@ -284,7 +284,7 @@ public final class VhostOperations {
   private CompletableFuture<Long> delete(
       QueueDefinition queue, DeleteCondition condition, boolean isForever) {
     CompletableFuture<Long> ready = delete(broker, queue, condition, access.userName(), isForever);
-    return isForever ? purgeTransits(queue, ready, broker::purge) : ready;
+    return isForever ? purgeTransits(queue, ready, broker.purgeBy(access.userName(), true)) : ready;
   }
 
   /** Deletes a queue without a check of rights. A refusal names the queue and the condition. */

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.leader.context;
 
+import io.quorate.log.v1.Disposal;
 import io.quorate.log.v1.TrashLabel;
 import io.quorate.raftqueue.api.catalog.NameRange;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
@@ -91,6 +92,15 @@ public interface QueueDefinitions {
   default @Nullable TrashLabel tombstone(long queueId) {
     return null;
   }
+
+  /**
+   * Reports that a purge or a deletion takes messages from a queue.
+   *
+   * @param former its definition, if that was just deleted
+   * @param disposal null if the shard knows no cause
+   */
+  default void auditRemoval(
+      long queueId, @Nullable QueueDefinition former, @Nullable Disposal disposal, long messages) {}
 
   /** Null where queues do not move. */
   default @Nullable MoveContext moves() {

@@ -560,7 +560,7 @@ public final class FifoLeader extends ScheduledQueue
   @Override
   public void onPurged(QueueState state, long purged) {
     QueueMessages messages = state.messages();
-    removals.onPurged();
+    removals.onPurged(state, purged);
     states.onPurged(messages);
     watermark.onPurged(messages);
     deadLetters.list(messages);

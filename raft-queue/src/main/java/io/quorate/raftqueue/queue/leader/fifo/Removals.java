@@ -2,12 +2,14 @@ package io.quorate.raftqueue.queue.leader.fifo;
 
 import io.quorate.link.v1.Request;
 import io.quorate.log.v1.DeliveredMessages;
+import io.quorate.log.v1.Disposal;
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.LetterRoute;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Purge;
 import io.quorate.log.v1.TrashLabel;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.leader.consumers.FrontendSession;
 import io.quorate.raftqueue.queue.leader.context.Operations;
@@ -59,7 +61,9 @@ public final class Removals {
   static final Asker BROKER = new ByBroker();
 
   private final FifoLeader queue;
-  private boolean isPurging;
+
+  /** Who has asked for the purge that is on its way through the log; null without one. */
+  private @Nullable Asker purger;
 
   Removals(FifoLeader queue) {
     this.queue = queue;
@@ -165,7 +169,7 @@ public final class Removals {
       purge.setLabel(label);
     }
     Operation operation = Operation.newBuilder().setPurge(purge).build();
-    isPurging = fits(operation);
+    purger = fits(operation) ? asker : null;
     return operation;
   }
 
@@ -187,10 +191,17 @@ public final class Removals {
 
   /** See {@code Phase.PURGING}. */
   boolean isPurging() {
-    return isPurging;
+    return purger != null;
   }
 
-  void onPurged() {
-    isPurging = false;
+  void onPurged(QueueState state, long messages) {
+    Disposal disposal = state.disposal();
+    if (purger instanceof ByRequest client) {
+      Disposal.Builder purge = Disposal.newBuilder().setCause(Disposal.Cause.PURGED);
+      disposal =
+          (client.request().hasUser() ? purge.setUser(client.request().getUser()) : purge).build();
+    }
+    queue.context.definitions().auditRemoval(queue.id(), null, disposal, messages);
+    purger = null;
   }
 }

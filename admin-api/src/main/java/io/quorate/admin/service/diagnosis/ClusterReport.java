@@ -1,0 +1,90 @@
+package io.quorate.admin.service.diagnosis;
+
+import com.google.gson.reflect.TypeToken;
+import com.google.protobuf.ByteString;
+import io.quorate.admin.service.NodeReports;
+import io.quorate.admin.service.Services;
+import java.io.IOException;
+import java.io.OutputStreamWriter;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
+
+/** Collects the archive for a bug report. It asks no leader, so it needs no majority. */
+public record ClusterReport(Services services) {
+
+  private static final NodeReports.Kind<Map<String, String>> FILES =
+      new NodeReports.Kind<>("report", new TypeToken<Map<String, String>>() {});
+
+  /** The first group of each stays. A client may send its JSON web token as its name. */
+  private static final List<Pattern> SECRETS =
+      Stream.of(
+              "(://)[^/\\s]*(?=@)",
+              "(https?://[^/?\\s]*[/?])\\S+",
+              "(://[^?\\s]*\\?)\\S+",
+              "(-parameters = ).*",
+              "(\\b)eyJ[\\w.-]{16,}")
+          .map(Pattern::compile)
+          .toList();
+
+  /**
+   * @param archive in the format ZIP
+   */
+  public record Result(ByteString archive, List<Integer> silentNodes) {}
+
+  /** Lets all nodes collect the files of this one, which are texts by their names. */
+  public void offer(Supplier<CompletableFuture<Map<String, String>>> own) {
+    services
+        .reports()
+        .replyTo(
+            FILES,
+            query ->
+                own.get()
+                    .thenApplyAsync(
+                        files -> {
+                          Map<String, String> shown = new TreeMap<>(files);
+                          for (Pattern secret : SECRETS) {
+                            shown.replaceAll(
+                                (name, text) -> secret.matcher(text).replaceAll("$1(hidden)"));
+                          }
+                          return shown;
+                        },
+                        services.executor()));
+  }
+
+  public CompletableFuture<Result> collect(long waitMs) {
+    return services
+        .reports()
+        .all(FILES, waitMs)
+        .thenApplyAsync(
+            nodes -> new Result(pack(nodes), services.reports().nodesWithout(nodes)),
+            services.executor());
+  }
+
+  private ByteString pack(Map<Integer, Map<String, String>> nodes) {
+    ByteString.Output archive = ByteString.newOutput();
+    try (ZipOutputStream zip = new ZipOutputStream(archive)) {
+      zip.putNextEntry(new ZipEntry("definitions.json"));
+      services
+          .definitions()
+          .exportWithoutSecretsTo(new OutputStreamWriter(zip, StandardCharsets.UTF_8));
+      for (Map.Entry<Integer, Map<String, String>> node : nodes.entrySet()) {
+        for (Map.Entry<String, String> file : node.getValue().entrySet()) {
+          zip.putNextEntry(new ZipEntry("node-" + node.getKey() + "/" + file.getKey()));
+          zip.write(file.getValue().getBytes(StandardCharsets.UTF_8));
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return archive.toByteString();
+  }
+}
