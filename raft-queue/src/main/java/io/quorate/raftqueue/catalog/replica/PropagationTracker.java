@@ -52,7 +52,7 @@ public final class PropagationTracker {
     this(reachableNodes, CatalogLease.Timer.of(timer), timeoutMs);
   }
 
-  PropagationTracker(
+  public PropagationTracker(
       Supplier<Set<Integer>> reachableNodes, CatalogLease.Timer timer, long timeoutMs) {
     this.reachableNodes = reachableNodes;
     this.timer = timer;

@@ -13,6 +13,7 @@ import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.memory.VhostBytes;
 import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.catalog.LocalCatalog;
+import io.quorate.raftqueue.catalog.replica.CatalogLease;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.catalog.replica.PropagationTracker;
 import io.quorate.raftqueue.client.ShardClient;
@@ -29,15 +30,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
 
 /**
  * Nodes that each lead one shard and follow two. They share one replica of the catalog: thirty
  * copies of a million queues would not fit into a heap, and would all do the same.
  */
-final class LargeCluster implements CatalogReplica.Callbacks, AutoCloseable {
+final class LargeCluster implements CatalogReplica.Callbacks, CatalogLease.Timer {
 
   private static final int ELECTION_MS = 300;
   private static final Message MESSAGE =
@@ -46,7 +45,8 @@ final class LargeCluster implements CatalogReplica.Callbacks, AutoCloseable {
   final SimTime time = new SimTime(0, 0);
   final LocalCatalog catalog =
       new LocalCatalog(
-          queue -> forEachReplica(queue.ref(), one -> one.definitionDeleted(queue.ref().id())));
+          queue ->
+              forEachReplica(queue.ref(), one -> one.definitionDeleted(queue.ref().id(), queue)));
   final QueueDefinitions definitions;
 
   /** What becomes of dead letters. */
@@ -54,9 +54,9 @@ final class LargeCluster implements CatalogReplica.Callbacks, AutoCloseable {
 
   private final Map<Integer, LargeNode> nodes = new TreeMap<>();
   private final List<InstantRaft> groups = new ArrayList<>();
-  private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+
   private final PropagationTracker propagation =
-      new PropagationTracker(this::nodeIds, timer, Integer.MAX_VALUE);
+      new PropagationTracker(this::nodeIds, this, Integer.MAX_VALUE);
   private final CatalogReplica catalogReplica;
 
   LargeCluster(int size) {
@@ -208,7 +208,12 @@ final class LargeCluster implements CatalogReplica.Callbacks, AutoCloseable {
   }
 
   @Override
-  public void close() {
-    timer.shutdownNow();
+  public long nanos() {
+    return time.now() * 1_000;
+  }
+
+  @Override
+  public void schedule(Runnable task, long delayMs) {
+    time.after(delayMs * 1_000, task);
   }
 }

@@ -16,7 +16,6 @@ import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.queue.DeadLetter;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -32,11 +31,6 @@ class RestingQueuesTest {
   private static final int TIMER_MS = 100_000;
 
   private final LargeCluster cluster = new LargeCluster(3);
-
-  @AfterEach
-  void close() {
-    cluster.close();
-  }
 
   private QueueRef declare(String name, Map<String, Object> arguments) {
     return cluster.await(cluster.declare(name, 0, arguments));

@@ -38,24 +38,22 @@ public final class ScaleRun implements IntFunction<Map<String, Long>> {
 
   @Override
   public Map<String, Long> apply(int idleQueues) {
-    try (cluster) {
-      addBusyQueues();
-      addIdleQueues(idleQueues);
-      restAll();
-      count("a minute without clients", () -> cluster.pass(60_000));
-      count("the figures of all shards", () -> readFigures(idleQueues));
-      count("a declaration", () -> cluster.await(cluster.declare("new", 5, Map.of())));
-      count("a deletion", () -> delete("idle-5"));
-      count("a virtual host comes and goes", this::addAndDeleteVhost);
-      count(
-          "a policy for the messages of all queues",
-          () -> cluster.putPolicy("all", ".*", Map.of("message-ttl", 86_400_000)));
-      count(SEARCH, () -> cluster.putPolicy("some", "^timed-", Map.of("max-length", 1_000)));
-      count("a failover", () -> failOver(1));
-      count(WALK, () -> cluster.putPolicy("all", ".*", Map.of("max-length", 1_000)));
-      restAll();
-      count("a failover under that policy", () -> failOver(11));
-    }
+    addBusyQueues();
+    addIdleQueues(idleQueues);
+    restAll();
+    count("a minute without clients", () -> cluster.pass(60_000));
+    count("the figures of all shards", () -> readFigures(idleQueues));
+    count("a declaration", () -> cluster.await(cluster.declare("new", 5, Map.of())));
+    count("a deletion", () -> delete("idle-5"));
+    count("a virtual host comes and goes", this::addAndDeleteVhost);
+    count(
+        "a policy for the messages of all queues",
+        () -> cluster.putPolicy("all", ".*", Map.of("message-ttl", 86_400_000)));
+    count(SEARCH, () -> cluster.putPolicy("some", "^timed-", Map.of("max-length", 1_000)));
+    count("a failover", () -> failOver(1));
+    count(WALK, () -> cluster.putPolicy("all", ".*", Map.of("max-length", 1_000)));
+    restAll();
+    count("a failover under that policy", () -> failOver(11));
     return steps;
   }
 
