@@ -8,11 +8,11 @@ import io.quorate.admin.service.Services;
 import io.quorate.message.v1.SavedPart;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.SavedQueue;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.message.PeekOptions;
-import io.quorate.raftqueue.api.trash.SavedQueue;
 import io.quorate.raftqueue.api.trash.Trash;
 import java.util.concurrent.CompletableFuture;
 

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.api.trash;
 import com.google.protobuf.ByteString;
 import io.quorate.message.v1.SavedPart;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.SavedQueue;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

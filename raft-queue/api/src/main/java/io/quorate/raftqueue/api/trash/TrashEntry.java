@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.api.trash;
 
+import io.quorate.raftqueue.api.catalog.SavedQueue;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.List;
 import java.util.regex.Matcher;

@@ -1,7 +1,5 @@
-package io.quorate.raftqueue.api.trash;
+package io.quorate.raftqueue.api.catalog;
 
-import io.quorate.raftqueue.api.catalog.BindingDefinition;
-import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import java.util.List;
 
 /**
