@@ -157,7 +157,7 @@ final class BookedClient implements AutoCloseable {
       byte[] body = delivery.getBody();
       int number = body.length == BODY_BYTES ? ByteBuffer.wrap(body).getInt() : -1;
       if (number >= 0 && Arrays.equals(body, body(number))) {
-        queue.onDelivered(number);
+        queue.onDelivered(number, delivery.getEnvelope().isRedeliver());
       } else {
         queue.onDamaged();
       }
@@ -169,6 +169,13 @@ final class BookedClient implements AutoCloseable {
 
   void purge(QueueBook queue) throws IOException {
     queue.onPurged(channel.queuePurge(queue.name()).getMessageCount());
+  }
+
+  void makeMistake(Incident.Mistake mistake, QueueBook queue) throws IOException {
+    switch (mistake) {
+      case PURGE -> channel.queuePurge(queue.name());
+      case DELETION -> channel.queueDelete(queue.name());
+    }
   }
 
   private static byte[] body(int number) {

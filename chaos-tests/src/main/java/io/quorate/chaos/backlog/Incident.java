@@ -13,6 +13,7 @@ import java.util.stream.IntStream;
  * @param absence how that node goes away before the remedies; it returns after them
  * @param extraMib by how much the disks of the next two nodes are larger
  * @param queues one exchange puts each message into all of them
+ * @param mistake what the operator does to the first queue, and undoes, before the backlog grows
  */
 public record Incident(
     Kind kind,
@@ -20,7 +21,8 @@ public record Incident(
     int node,
     Absence absence,
     List<Integer> extraMib,
-    List<QueuePlan> queues) {
+    List<QueuePlan> queues,
+    Mistake mistake) {
 
   public enum Kind {
     /** Other messages pass while the node is away. Its disk has no room for a second backlog. */
@@ -35,6 +37,11 @@ public record Incident(
     NONE,
     STOPPED,
     KILLED
+  }
+
+  public enum Mistake {
+    PURGE,
+    DELETION
   }
 
   public enum Remedy {
@@ -58,14 +65,16 @@ public record Incident(
               3,
               Absence.STOPPED,
               List.of(0, 0),
-              List.of(new QueuePlan(0, Remedy.NONE, 100))),
+              List.of(new QueuePlan(0, Remedy.NONE, 100)),
+              Mistake.DELETION),
           new Incident(
               Kind.ONE_LOW_DISK,
               BACKLOG_MIB,
               3,
               Absence.NONE,
               List.of(96, 112),
-              List.of(new QueuePlan(0, Remedy.LIMIT, 30), new QueuePlan(0, Remedy.PURGE, 0))));
+              List.of(new QueuePlan(0, Remedy.LIMIT, 30), new QueuePlan(0, Remedy.PURGE, 0)),
+              Mistake.PURGE));
 
   /** Returns the first incidents of a seed. Their kinds take turns. */
   public static List<Incident> draw(long seed, int count) {
@@ -89,7 +98,8 @@ public record Incident(
         random.nextInt(1, 4),
         isAway ? away : Absence.NONE,
         random.ints(2, leastExtra, leastExtra + 24).boxed().toList(),
-        IntStream.range(0, random.nextInt(1, 4)).mapToObj(any -> drawQueue(kind, random)).toList());
+        IntStream.range(0, random.nextInt(1, 4)).mapToObj(any -> drawQueue(kind, random)).toList(),
+        random.nextBoolean() ? Mistake.PURGE : Mistake.DELETION);
   }
 
   private static QueuePlan drawQueue(Kind kind, SplittableRandom random) {

@@ -1,6 +1,7 @@
 package io.quorate.chaos.backlog;
 
 import com.rabbitmq.client.ShutdownSignalException;
+import io.quorate.admin.v1.TrashEntry;
 import io.quorate.chaos.backlog.Incident.Absence;
 import io.quorate.chaos.backlog.Incident.Kind;
 import io.quorate.chaos.backlog.Incident.QueuePlan;
@@ -28,8 +29,11 @@ import java.util.function.Consumer;
  */
 public final class IncidentPlayer {
   private static final long MIB = 1 << 20;
-  private static final long FREE_LIMIT = 48 * MIB;
+  static final long FREE_LIMIT = 48 * MIB;
   private static final Duration LIMIT = Duration.ofMinutes(2);
+
+  /** So many batches are more than stay in memory, and a restore needs several steps for them. */
+  private static final int RESTORED_BATCHES = 5;
 
   /** The thresholds are scaled down with the disks, and the queues stay in their drawn shards. */
   public static final Map<String, String> SETTINGS =
@@ -46,6 +50,9 @@ public final class IncidentPlayer {
   private final Incident incident;
   private final AdminApi admin;
   private final List<QueueBook> queues = new ArrayList<>();
+
+  /** These messages are consumed at once, so they do not count towards the backlog. */
+  private int sentForMistake;
 
   /** The name is also that of the incident's exchange. */
   public IncidentPlayer(
@@ -95,6 +102,11 @@ public final class IncidentPlayer {
   private QueueBook declare(BookedClient client, String exchange, int shard) throws IOException {
     QueueBook queue = evidence.addQueue(exchange + "-queue-" + evidence.queues().size());
     client.declare(exchange, queue);
+    moveToShard(queue, shard);
+    return queue;
+  }
+
+  private void moveToShard(QueueBook queue, int shard) {
     Await.until(
         queue.name() + " is in shard " + shard,
         LIMIT,
@@ -105,18 +117,22 @@ public final class IncidentPlayer {
           }
           return status.shard() == shard && !status.isMoving();
         });
-    return queue;
   }
 
   /**
-   * The consumers take one batch and stop. The disk tells the size, since queues may share bodies.
+   * The consumers take the first messages and stop. The disk tells the size, since queues may share
+   * bodies.
    */
-  private void growBacklog() throws IOException, TimeoutException, InterruptedException {
+  private void growBacklog()
+      throws IOException, AdminException, TimeoutException, InterruptedException {
     try (BookedClient client = connect()) {
       for (QueuePlan plan : incident.queues()) {
         queues.add(declare(client, name, plan.shard()));
       }
       client.publishBatch(name, queues);
+      if (admin.hasTrash()) {
+        makeAndUndoMistake(client, queues.get(0));
+      }
       for (QueueBook queue : queues) {
         client.consumeDownTo(queue, 0);
       }
@@ -130,8 +146,42 @@ public final class IncidentPlayer {
     log.accept("each queue has got %d MiB".formatted(sentBytes() / MIB));
   }
 
+  /** The later messages reach a deleted queue only if its binding has returned too. */
+  private void makeAndUndoMistake(BookedClient client, QueueBook queue)
+      throws IOException, InterruptedException, AdminException {
+    // A node notices only after a moment that the last incident has released its disk.
+    for (int node : cluster.nodes()) {
+      Await.until(
+          "node " + node + " has room for a trash",
+          LIMIT,
+          () -> cluster.admin(node).canUndoPurge(queue.name()));
+    }
+    while (queue.sent() < RESTORED_BATCHES * BookedClient.BATCH) {
+      client.publishBatch(name, queues);
+      sentForMistake += BookedClient.BATCH;
+    }
+    client.makeMistake(incident.mistake(), queue);
+    if (!Await.isTrueWithin(LIMIT, () -> restore(queue).equals("restored"))) {
+      throw new IOException(
+          "expected the restore of %s, got %s".formatted(queue.name(), admin.listTrash()));
+    }
+    queue.onRestored();
+    consumeAll(client, queue);
+    moveToShard(queue, incident.queues().get(0).shard());
+    log.accept("the trash has returned the messages of " + queue.name());
+  }
+
+  private String restore(QueueBook queue) throws AdminException {
+    TrashEntry entry =
+        admin.listTrash().stream()
+            .filter(one -> one.getQueue().equals(queue.name()))
+            .findFirst()
+            .orElseThrow();
+    return admin.restoreTrash(entry.getId());
+  }
+
   private long sentBytes() {
-    return (long) queues.get(0).sent() * BookedClient.BODY_BYTES;
+    return (long) (queues.get(0).sent() - sentForMistake) * BookedClient.BODY_BYTES;
   }
 
   /**
@@ -229,7 +279,7 @@ public final class IncidentPlayer {
       for (int i = 0; i < queues.size(); i++) {
         QueuePlan plan = incident.queues().get(i);
         QueueBook queue = queues.get(i);
-        int kept = queue.sent() * plan.keptPercent() / 100;
+        int kept = (queue.sent() - sentForMistake) * plan.keptPercent() / 100;
         switch (plan.remedy()) {
           case NONE -> {}
           case PURGE -> client.purge(queue);
@@ -248,7 +298,7 @@ public final class IncidentPlayer {
   private void watchRecovery(String after, List<Integer> absent, List<Long> waitingBytes) {
     absent.forEach(cluster::start);
     log.accept("waits for health and space after " + after);
-    List<Recovery> recoveries = RecoveryWatch.watch(cluster, after, absent, waitingBytes);
+    List<Recovery> recoveries = RecoveryWatch.watch(cluster, admin, after, absent, waitingBytes);
     evidence.recoveries().addAll(recoveries);
     recoveries.forEach(recovery -> log.accept("node " + recovery.node() + ": " + recovery.last()));
     if (!recoveries.stream().allMatch(Recovery::isHealthy)) {
@@ -265,6 +315,12 @@ public final class IncidentPlayer {
       throws IOException, TimeoutException, InterruptedException, AdminException {
     List<Integer> absent =
         incident.kind() == Kind.ABSENT_NODE ? List.of(incident.thirdNode()) : List.of();
+    // All space has to return after the drain, also that of a purge which the trash had room for.
+    for (TrashEntry entry : admin.listTrash()) {
+      if (entry.getRemaining() > 0) {
+        admin.dropTrash(entry.getId());
+      }
+    }
     absent.forEach(cluster::stop);
     try (BookedClient client = connect()) {
       client.publishBatch(name, queues);
@@ -276,8 +332,13 @@ public final class IncidentPlayer {
     watchRecovery("the drain of " + name, absent, List.of());
   }
 
-  /** A message that was on its way to a cancelled consumer returns to the queue. */
   private void drain(BookedClient client, QueueBook queue) throws IOException, AdminException {
+    consumeAll(client, queue);
+    queue.onDrained();
+  }
+
+  /** A message that was on its way to a cancelled consumer returns to the queue. */
+  private void consumeAll(BookedClient client, QueueBook queue) throws IOException, AdminException {
     client.consumeDownTo(queue, 0);
     long deadline = System.nanoTime() + LIMIT.toNanos();
     while (!admin.queue(queue.name()).isEmpty()) {
@@ -287,6 +348,5 @@ public final class IncidentPlayer {
       Await.pause(Duration.ofMillis(200));
       client.consumeDownTo(queue, 0);
     }
-    queue.onDrained();
   }
 }

@@ -4,6 +4,7 @@ import io.quorate.admin.v1.GetStatusResponse;
 import io.quorate.admin.v1.Health;
 import io.quorate.chaos.backlog.judge.Recovery;
 import io.quorate.chaos.backlog.judge.Recovery.Look;
+import io.quorate.chaos.cluster.AdminApi;
 import io.quorate.chaos.cluster.AdminApi.AdminException;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Cluster;
@@ -18,7 +19,11 @@ final class RecoveryWatch {
 
   /** Watches until each node has recovered or is overdue. The returning nodes were just started. */
   static List<Recovery> watch(
-      Cluster cluster, String after, List<Integer> returning, List<Long> waitingBytes) {
+      Cluster cluster,
+      AdminApi admin,
+      String after,
+      List<Integer> returning,
+      List<Long> waitingBytes) {
     long began = System.nanoTime();
     List<Recovery> recoveries =
         cluster.nodes().stream()
@@ -29,14 +34,29 @@ final class RecoveryWatch {
             .toList();
     do {
       Await.pause(Duration.ofSeconds(1));
+      List<Long> trash = measureTrash(admin);
       for (Recovery recovery : recoveries) {
         long millis = (System.nanoTime() - began) / 1_000_000;
         DiskUse use = DiskUse.measure(cluster, recovery.node());
         String trouble = findTrouble(cluster, recovery.node());
-        recovery.looks().add(new Look(millis, trouble, use.storedBytes(), use.logBytes()));
+        long room = cluster.disk(recovery.node()).freeBytes() - IncidentPlayer.FREE_LIMIT;
+        recovery
+            .looks()
+            .add(new Look(millis, trouble, use.storedBytes(), use.logBytes(), room, trash));
       }
     } while (!recoveries.stream().allMatch(Recovery::isDecided));
     return recoveries;
+  }
+
+  private static List<Long> measureTrash(AdminApi admin) {
+    try {
+      return admin.listTrash().stream()
+          .map(entry -> entry.getRemaining() * BookedClient.BODY_BYTES)
+          .filter(bytes -> bytes > 0)
+          .toList();
+    } catch (AdminException e) {
+      return List.of(); // A trash that is not listed excuses no space.
+    }
   }
 
   private static String findTrouble(Cluster cluster, int node) {

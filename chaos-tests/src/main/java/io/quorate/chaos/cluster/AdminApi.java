@@ -10,20 +10,25 @@ import io.quorate.admin.v1.BackupResponse;
 import io.quorate.admin.v1.ClusterServiceGrpc;
 import io.quorate.admin.v1.DeletePolicyRequest;
 import io.quorate.admin.v1.DeletePolicyResponse;
+import io.quorate.admin.v1.DropTrashEntriesRequest;
 import io.quorate.admin.v1.GetStatusRequest;
 import io.quorate.admin.v1.GetStatusResponse;
 import io.quorate.admin.v1.ListQueuesRequest;
 import io.quorate.admin.v1.ListQueuesResponse;
 import io.quorate.admin.v1.ListShardsRequest;
+import io.quorate.admin.v1.ListTrashRequest;
 import io.quorate.admin.v1.MoveQueueRequest;
 import io.quorate.admin.v1.NodeState;
 import io.quorate.admin.v1.Policy;
 import io.quorate.admin.v1.PolicyServiceGrpc;
 import io.quorate.admin.v1.PolicySetting;
+import io.quorate.admin.v1.PurgeQueueRequest;
+import io.quorate.admin.v1.PurgeQueueResponse;
 import io.quorate.admin.v1.Queue;
 import io.quorate.admin.v1.QueueServiceGrpc;
 import io.quorate.admin.v1.QueueStats;
 import io.quorate.admin.v1.Replica;
+import io.quorate.admin.v1.RestoreTrashEntryRequest;
 import io.quorate.admin.v1.SetNodeStateRequest;
 import io.quorate.admin.v1.SetNodeStateResponse;
 import io.quorate.admin.v1.SetPolicyRequest;
@@ -31,6 +36,8 @@ import io.quorate.admin.v1.SetPolicyResponse;
 import io.quorate.admin.v1.ShardServiceGrpc;
 import io.quorate.admin.v1.StreamServiceGrpc;
 import io.quorate.admin.v1.TransferLeaderRequest;
+import io.quorate.admin.v1.TrashEntry;
+import io.quorate.admin.v1.TrashServiceGrpc;
 import io.quorate.admin.v1.TrimStreamRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -58,6 +65,8 @@ public record AdminApi(String address) {
 
   /** Longer than the node itself waits. */
   private static final Duration TRANSFER_LIMIT = Duration.ofSeconds(15);
+
+  private static final int LEVEL_OF_TRASH = 4;
 
   /** The node did not answer, or refused. */
   public static final class AdminException extends Exception {
@@ -282,6 +291,46 @@ public record AdminApi(String address) {
                         .setStream(stream)
                         .setBefore(before)
                         .build()));
+  }
+
+  public boolean hasTrash() throws AdminException {
+    return status().getLevel() >= LEVEL_OF_TRASH;
+  }
+
+  /** Whether this node expects the trash to keep the messages that a queue has now. */
+  public boolean canUndoPurge(String queue) throws AdminException {
+    PurgeQueueRequest request = PurgeQueueRequest.newBuilder().setName(queue).setPlan(true).build();
+    PurgeQueueResponse plan =
+        call(
+            channel ->
+                QueueServiceGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(ANSWER_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                    .purgeQueue(request));
+    return plan.getMessages() > 0 && plan.getUndo().getObstacle().isEmpty();
+  }
+
+  /** The entries of the shards that answer, the latest first; none if the cluster has no trash. */
+  public List<TrashEntry> listTrash() throws AdminException {
+    return hasTrash()
+        ? call(channel -> trash(channel).listTrash(ListTrashRequest.getDefaultInstance()))
+            .getEntriesList()
+        : List.of();
+  }
+
+  /** Begins to restore an entry under its old name, unless that was done, and returns its state. */
+  public String restoreTrash(String id) throws AdminException {
+    RestoreTrashEntryRequest request = RestoreTrashEntryRequest.newBuilder().setId(id).build();
+    return call(channel -> trash(channel).restoreTrashEntry(request)).getEntry().getState();
+  }
+
+  public void dropTrash(String id) throws AdminException {
+    DropTrashEntriesRequest request = DropTrashEntriesRequest.newBuilder().addIds(id).build();
+    call(channel -> trash(channel).dropTrashEntries(request));
+  }
+
+  private static TrashServiceGrpc.TrashServiceBlockingStub trash(ManagedChannel channel) {
+    return TrashServiceGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(TRANSFER_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   /** Writes a backup of a cluster whose data fits into memory. A failed one leaves no files. */

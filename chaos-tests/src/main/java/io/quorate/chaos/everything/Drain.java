@@ -6,6 +6,7 @@ import io.quorate.chaos.everything.journal.Outcome;
 import io.quorate.chaos.everything.journal.Step;
 import io.quorate.chaos.everything.journal.Verb;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -55,6 +56,9 @@ final class Drain {
 
   /** While faults go on. Returns whether that was enough to account for every message. */
   boolean tryBriefly() {
+    if (!restoreTrash().isEmpty()) {
+      return false;
+    }
     resume();
     while (!hasPassed(began, BRIEF_LIMIT)) {
       if (takeRound() && left.isEmpty()) {
@@ -66,6 +70,8 @@ final class Drain {
 
   /** In a healthy cluster. */
   void finish() {
+    restoreTrash().forEach(restore -> performer.note(restore.as(Verb.STRANDED)));
+    lastProgress = System.nanoTime();
     resume();
     while (!hasPassed(began, LIMIT)) {
       boolean isLast = hasPassed(lastProgress, PATIENCE);
@@ -90,6 +96,21 @@ final class Drain {
 
   private void resume() {
     scenario.all(Verb.PAUSE).forEach(pause -> perform(pause.as(Verb.RESUME)));
+  }
+
+  /**
+   * A fault, a backup or the end of the run can come between a removal and its restore. Returns the
+   * restores that have not ended.
+   */
+  private List<Action> restoreTrash() {
+    List<Action> unfinished = new ArrayList<>();
+    for (Action restore : scenario.all(Verb.RESTORE).toList()) {
+      if (perform(restore).outcome() == Outcome.UNKNOWN) {
+        unfinished.add(restore);
+      }
+      perform(Action.of(Verb.PEEK, restore.text("to")));
+    }
+    return unfinished;
   }
 
   /** Takes from each queue that has messages. Returns whether all answered, and none delivered. */

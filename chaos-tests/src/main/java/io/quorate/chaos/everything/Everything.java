@@ -43,6 +43,7 @@ public final class Everything implements AutoCloseable {
   /** The scenarios that were open at each backup. */
   private final Map<String, List<Scenario>> backups = new ConcurrentSkipListMap<>();
 
+  private volatile boolean hasTrash;
   private volatile boolean isStopped;
   private volatile boolean isSaving;
 
@@ -59,6 +60,7 @@ public final class Everything implements AutoCloseable {
         "the publisher is a user",
         Performer.ANSWER_LIMIT,
         () -> {
+          hasTrash = cluster.admin(cluster.nodes().get(0)).hasTrash();
           new Operator("").addPublisher(Endpoint.of(cluster).get(0));
           return true;
         });
@@ -68,7 +70,7 @@ public final class Everything implements AutoCloseable {
           CompletableFuture.runAsync(
               () -> {
                 while (!isStopped) {
-                  play(Generator.draw(next.getAndIncrement()));
+                  play(Generator.draw(next.getAndIncrement(), hasTrash));
                 }
               },
               threads));

@@ -53,7 +53,10 @@ enum Feature {
   FULL_SINK(0),
   WAITING_LETTERS(0),
   AUTO_DELETE_SOURCE(0),
-  RENEWED_EXCHANGE(0);
+  RENEWED_EXCHANGE(0),
+
+  // only in a cluster with a trash
+  RESTORES(0);
 
   private final int percent;
 
@@ -75,11 +78,34 @@ enum Feature {
     };
   }
 
+  /** It has no limit, at which a restore would wait, and only the operator deletes a queue. */
+  static Set<Feature> drawWithRestores(Dice dice) {
+    Set<Feature> drawn =
+        EnumSet.of(
+            TIME_TO_LIVE,
+            DEAD_LETTERS,
+            DELAYED_RETRY,
+            TRANSFORMATION,
+            PRIORITIES,
+            GROUPS,
+            SINGLE_CONSUMER,
+            EXCHANGES,
+            POLICIES,
+            DELAYS,
+            TRANSACTIONS,
+            REQUEUES,
+            PAUSES,
+            SHARD_MOVES);
+    drawn.removeIf(feature -> !dice.isWithin(feature.percent));
+    drawn.add(RESTORES);
+    return drawn;
+  }
+
   static Set<Feature> draw(Dice dice) {
     if (dice.isWithin(20)) {
       return theme(dice);
     }
-    Set<Feature> drawn = EnumSet.allOf(Feature.class);
+    Set<Feature> drawn = EnumSet.complementOf(EnumSet.of(RESTORES));
     drawn.removeIf(feature -> !dice.isWithin(feature.percent));
     if (drawn.contains(RETRY_LOOP) && dice.isWithin(75)) {
       // With these, the rule against cycles or a key can end any message of a loop.

@@ -25,6 +25,8 @@ public final class Findings {
   private long confirmed;
   private long guarded;
   private long restored;
+  private long returned;
+  private boolean hasRestores;
 
   private Findings() {}
 
@@ -33,6 +35,8 @@ public final class Findings {
     scenarios++;
     confirmed += original.confirmed();
     guarded += original.guarded();
+    returned += original.returnedFromTrash();
+    hasRestores = steps.stream().anyMatch(step -> step.verb() == Verb.RESTORE);
     // A backup cannot have what the cluster had lost before.
     if (add("scenario " + seed, original)) {
       for (Step step : steps) {
@@ -59,6 +63,9 @@ public final class Findings {
     if (findings.guarded == 0 || (needsBackup && findings.restored == 0)) {
       findings.doubts.add("no message had to arrive, or none was confirmed before a backup");
     }
+    if (findings.hasRestores && findings.returned == 0) {
+      findings.doubts.add("no message was seen to return from the trash");
+    }
     Files.write(folder.resolve(STORIES), findings.stories);
     return findings;
   }
@@ -71,6 +78,8 @@ public final class Findings {
     confirmed += more.confirmed;
     guarded += more.guarded;
     restored += more.restored;
+    returned += more.returned;
+    hasRestores |= more.hasRestores;
   }
 
   /** Returns whether the judge has found no breach. */
@@ -103,8 +112,8 @@ public final class Findings {
     lines.addAll(headlines);
     lines.addAll(doubts);
     lines.add(
-        "%d scenarios, %d confirmed messages, of which no rule could have excused about %d; %d judged again after a restore"
-            .formatted(scenarios, confirmed, guarded, restored));
+        "%d scenarios, %d confirmed messages, of which no rule could have excused about %d; %d judged again after a restore; %d seen to return from the trash"
+            .formatted(scenarios, confirmed, guarded, restored, returned));
     return String.join("\n", lines);
   }
 }

@@ -29,6 +29,7 @@ final class Generator {
   private static final String WAIT = "wait";
   static final String DELAY = "delay";
   private static final String TEMPORARY = "temporary";
+  private static final String RESTORED = "restored";
   private static final int NODES = 3;
   private static final int MAX_MESSAGES = 6_000;
 
@@ -63,8 +64,8 @@ final class Generator {
     queues = IntStream.range(0, count).mapToObj(i -> "q" + i).toList();
   }
 
-  static Scenario draw(long seed) {
-    return draw(seed, Feature::draw);
+  static Scenario draw(long seed, boolean hasTrash) {
+    return draw(seed, hasTrash && seed % 10 == 9 ? Feature::drawWithRestores : Feature::draw);
   }
 
   static Scenario draw(long seed, Function<Dice, Set<Feature>> features) {
@@ -119,6 +120,10 @@ final class Generator {
     if (has(Feature.DELAY_QUEUE)) {
       String target = has(Feature.FULL_SINK) ? SINK : dice.oneOf(queues);
       declareTimer(DELAY, has(Feature.EXCHANGES) ? DEAD_LETTER_EXCHANGE : target, "expires", 1_500);
+    }
+    // A queue of another name could inherit bindings, which the judge does not follow.
+    if (has(Feature.RESTORES) && !has(Feature.EXCHANGES) && dice.isWithin(50)) {
+      declare(RESTORED, Map.of());
     }
     setup = List.copyOf(actions);
     actions.clear();
@@ -255,6 +260,7 @@ final class Generator {
       case FEDERATION -> List.of(() -> publish("", UPSTREAM));
       case DELAYS -> List.of(() -> add(Verb.CANCEL_DELAYED, focus, "key", dice.text("a", "b")));
       case REMOVALS -> List.of(this::remove);
+      case RESTORES -> List.of(this::removeAndRestore, this::removeAndRestore);
       case FULL_SINK -> List.of(dice.isWithin(50) ? this::toggleSink : this::rest);
       case WAITING_LETTERS -> List.of(() -> publish("", has(Feature.DELAY_QUEUE) ? DELAY : focus));
       case RENEWED_EXCHANGE -> List.of(this::renewExchange, this::renewExchange);
@@ -488,6 +494,25 @@ final class Generator {
       case 5, 6 -> add(Verb.REPAIR_DELETE, focus, dice.text("all", "some"), true);
       default -> add(Verb.PURGE, focus);
     }
+  }
+
+  /** The three peeks show the judge which messages have returned, and where they stand. */
+  private void removeAndRestore() {
+    String to = focus.equals(FIRST) && declarations.containsKey(RESTORED) ? RESTORED : focus;
+    publish();
+    add(Verb.PEEK, focus);
+    add(dice.isWithin(50) ? Verb.PURGE : Verb.DELETE, focus);
+    if (dice.isWithin(50)) {
+      declareAgain(focus);
+      publish();
+    }
+    if (dice.isWithin(5)) {
+      add(Verb.DROP_TRASH, focus);
+    }
+    add(Verb.PEEK, to);
+    add(Verb.RESTORE, focus, "to", to);
+    add(Verb.PEEK, to);
+    declareAgain(focus);
   }
 
   private void repair() {

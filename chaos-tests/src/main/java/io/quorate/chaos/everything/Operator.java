@@ -6,16 +6,20 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
 import io.quorate.chaos.cluster.AdminApi;
+import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.everything.journal.Action;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -33,6 +37,8 @@ record Operator(String vhost) {
   private static final String LOGIN =
       "Basic " + Base64.getEncoder().encodeToString("guest:guest".getBytes(StandardCharsets.UTF_8));
   private static final int PAGE = 500;
+  private static final String TRASH = "quorate/v1/trash";
+  private static final Duration RESTORE_PAUSE = Duration.ofMillis(250);
 
   void addPublisher(Endpoint node) throws IOException, InterruptedException {
     call(
@@ -75,12 +81,19 @@ record Operator(String vhost) {
                       "ack_requeue_" + action.text("answer").equals("requeue")))
               .getAsJsonArray()
               .forEach(message -> attempt.messages.add(numberOf(message)));
-      case READ -> read(attempt, queue);
+      case READ -> read(attempt, queue, "from=first");
+      case PEEK -> read(attempt, queue, "position=0");
       case PEEK_LETTERS -> {
         for (JsonElement message : peek(node, queue, "count=" + PAGE).getAsJsonArray("messages")) {
-          if (message.getAsJsonObject().get("state").getAsString().equals("dead_letter")) {
+          if (textIn(message, "state").equals("dead_letter")) {
             attempt.messages.add(numberOf(message));
           }
+        }
+      }
+      case RESTORE -> restore(attempt);
+      case DROP_TRASH -> {
+        for (JsonElement entry : listTrash(attempt)) {
+          call(node, "DELETE " + TRASH + "/" + textIn(entry, "id"), Map.of());
         }
       }
       case PAUSE -> call(node, "PUT queues/" + name + "/pause", Map.of());
@@ -154,11 +167,56 @@ record Operator(String vhost) {
     call(attempt.node, "POST " + queue + "/messages/" + command, body);
   }
 
-  private void read(Attempt attempt, String stream) throws IOException, InterruptedException {
-    String place = "from=first";
+  /** Returns the entries of the action's queue, the oldest first. */
+  private List<JsonElement> listTrash(Attempt attempt) throws IOException, InterruptedException {
+    String request = "GET %s?vhost=%s&queue=%s".formatted(TRASH, vhost, attempt.action.target());
+    JsonObject trash = call(attempt.node, request, Map.of()).getAsJsonObject();
+    if (!trash.getAsJsonArray("silent_shards").isEmpty()) {
+      throw new IOException(
+          "the shards " + trash.get("silent_shards") + " do not list their trash");
+    }
+    List<JsonElement> entries = new ArrayList<>(trash.getAsJsonArray("entries").asList());
+    Collections.reverse(entries);
+    return entries;
+  }
+
+  private void restore(Attempt attempt) throws IOException, InterruptedException {
+    for (JsonElement entry : listTrash(attempt)) {
+      if (textIn(entry, "state").equals("yielded")) {
+        throw new Attempt.RefusedException(textIn(entry, "note"));
+      }
+      try {
+        restoreEntry(attempt, entry);
+      } catch (Attempt.RefusedException | ConnectException | HttpConnectTimeoutException e) {
+        // An earlier request can have begun the restore, so the outcome is unknown.
+        throw new IOException(Performer.describe(e), e);
+      }
+    }
+  }
+
+  /** It asks for the progress by repeating the request, which must do no harm. */
+  private void restoreEntry(Attempt attempt, JsonElement listed)
+      throws IOException, InterruptedException {
+    long deadline = System.nanoTime() + Performer.ANSWER_LIMIT.toNanos();
+    String request = "POST %s/%s/restore".formatted(TRASH, textIn(listed, "id"));
+    JsonElement entry = listed;
+    while (!textIn(entry, "state").equals("restored")) {
+      if (System.nanoTime() > deadline) {
+        throw new IOException("expected the end of the restore, got " + entry);
+      }
+      Await.pause(RESTORE_PAUSE);
+      entry = call(attempt.node, request, attempt.action.details()).getAsJsonObject().get("entry");
+    }
+  }
+
+  private void read(Attempt attempt, String queue, String first)
+      throws IOException, InterruptedException {
+    String place = first;
     while (true) {
-      JsonObject page = peek(attempt.node, stream, place + "&count=" + PAGE);
-      page.getAsJsonArray("messages").forEach(message -> attempt.messages.add(numberOf(message)));
+      JsonObject page = peek(attempt.node, queue, place + "&count=" + PAGE);
+      page.getAsJsonArray("messages").asList().stream()
+          .filter(message -> !textIn(message, "state").equals("dead_letter"))
+          .forEach(message -> attempt.messages.add(numberOf(message)));
       if (numberIn(page, "next") < 0 || page.getAsJsonArray("messages").isEmpty()) {
         return;
       }
@@ -221,6 +279,10 @@ record Operator(String vhost) {
     return object.has(field) && !object.get(field).isJsonNull()
         ? object.get(field).getAsLong()
         : -1;
+  }
+
+  private static String textIn(JsonElement object, String field) {
+    return object.getAsJsonObject().get(field).getAsString();
   }
 
   private static int numberOf(JsonElement message) {

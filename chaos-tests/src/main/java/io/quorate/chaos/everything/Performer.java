@@ -38,7 +38,7 @@ final class Performer implements AutoCloseable {
 
   /** The rest of a scenario needs them, and repeating them does no harm. */
   private static final Set<Verb> REPEATED =
-      EnumSet.of(Verb.ADD_VHOST, Verb.PERMIT, Verb.DECLARE, Verb.DECLARE_EXCHANGE);
+      EnumSet.of(Verb.ADD_VHOST, Verb.PERMIT, Verb.DECLARE, Verb.DECLARE_EXCHANGE, Verb.RESTORE);
 
   private final Supplier<List<Endpoint>> endpoints;
   private final Consumer<Action> awaitEffect;

@@ -125,6 +125,7 @@ final class SettingsGenerator {
     return switch (feature) {
       // As an argument, such a limit could keep dead letters waiting for ever.
       case LENGTH -> dice.isWithin(35) ? Map.of("max-length", dice.below(2)) : Map.of();
+      case RESTORES -> Map.of("trash", dice.isWithin(75));
       case STREAM -> Map.of("history-stream", Generator.STREAM);
       case FEDERATION ->
           dice.oneOf(

@@ -17,22 +17,24 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** One run of the workload {@code backlog}. */
-record BacklogRun(long seed, List<Incident> incidents) {
+/** One run of the workload {@code backlog}. The mutant is empty for nodes without a defect. */
+record BacklogRun(long seed, List<Incident> incidents, String mutant) {
   static final String NAME = "backlog";
   static final String DESCRIPTION =
       "drawn incidents with stopped consumers and small disks; health and space must return";
   static final Duration USUAL_TIME = Duration.ofMinutes(2);
 
   /** Draws one incident for each minute that has begun. */
-  static BacklogRun draw(long seed, Duration time) {
-    return new BacklogRun(seed, Incident.draw(seed, (int) time.minusMillis(1).toMinutes() + 1));
+  static BacklogRun draw(long seed, Duration time, String mutant) {
+    return new BacklogRun(
+        seed, Incident.draw(seed, (int) time.minusMillis(1).toMinutes() + 1), mutant);
   }
 
   /** The command that draws the same incidents again. */
   String command() {
     return "chaos-tests/run --workload %s --minutes %d --seed %d"
-        .formatted(NAME, incidents.size(), seed);
+            .formatted(NAME, incidents.size(), seed)
+        + (mutant.isEmpty() ? "" : " --mutant " + mutant);
   }
 
   /**
@@ -51,7 +53,7 @@ record BacklogRun(long seed, List<Incident> incidents) {
             .with(IncidentPlayer.SETTINGS);
     Evidence evidence = new Evidence();
     try (HistoryWriter history = new HistoryWriter(folder);
-        Cluster cluster = Cluster.start(options)) {
+        Cluster cluster = Cluster.start(mutant.isEmpty() ? options : options.withMutant(mutant))) {
       FaultLog log = new FaultLog(folder, history, true);
       log.say("the cluster of " + Repository.distribution() + " is ready for " + command());
       try {

@@ -26,8 +26,9 @@ import java.util.stream.LongStream;
  *
  * @param faultList names of faults or groups, as on the command line
  * @param time how long new scenarios begin
+ * @param mutant a defect that the nodes get on purpose; empty for none
  */
-record EverythingRun(String faultList, Duration time, long seed) {
+record EverythingRun(String faultList, Duration time, long seed, String mutant) {
   static final String NAME = "everything";
   static final String DESCRIPTION =
       "drawn topologies, settings and commands; each missing message needs a rule that allows it";
@@ -40,7 +41,7 @@ record EverythingRun(String faultList, Duration time, long seed) {
   static final Duration USUAL_TIME = Duration.ofMinutes(3);
 
   /** The runs of equal length that together take a time. */
-  static List<EverythingRun> parts(String faultList, Duration time, long firstSeed) {
+  static List<EverythingRun> parts(String faultList, Duration time, long firstSeed, String mutant) {
     if (Fault.named(faultList).stream().anyMatch(fault -> fault.group() == Fault.Group.CLOCK)) {
       throw new IllegalArgumentException(
           "the workload everything judges times to live: expected no fault of clocks, got "
@@ -48,18 +49,20 @@ record EverythingRun(String faultList, Duration time, long seed) {
     }
     long parts = time.minusMillis(1).dividedBy(PART) + 1;
     return LongStream.range(0, parts)
-        .mapToObj(part -> new EverythingRun(faultList, time.dividedBy(parts), firstSeed + part))
+        .mapToObj(
+            part -> new EverythingRun(faultList, time.dividedBy(parts), firstSeed + part, mutant))
         .toList();
   }
 
   /** The command that draws the same scenarios and faults again. */
   String command() {
     return "chaos-tests/run --workload %s%s --minutes %s --seed %d"
-        .formatted(
-            NAME,
-            faultList.equals(USUAL_FAULTS) ? "" : " --faults " + faultList,
-            time.toSeconds() / 60.0,
-            seed);
+            .formatted(
+                NAME,
+                faultList.equals(USUAL_FAULTS) ? "" : " --faults " + faultList,
+                time.toSeconds() / 60.0,
+                seed)
+        + (mutant.isEmpty() ? "" : " --mutant " + mutant);
   }
 
   /**
@@ -78,7 +81,8 @@ record EverythingRun(String faultList, Duration time, long seed) {
       }
       needs.addAll(fault.needs());
     }
-    ClusterOptions options = ClusterOptions.named(NAME);
+    ClusterOptions plain = ClusterOptions.named(NAME);
+    ClusterOptions options = mutant.isEmpty() ? plain : plain.withMutant(mutant);
     try (HistoryWriter history = new HistoryWriter(folder);
         Journal journal = new Journal(folder, history::now);
         Cluster cluster = Cluster.start(options.withCapabilities(needs));

@@ -347,7 +347,6 @@ public final class Main implements Callable<Integer> {
     return suite != null
         || earlier != null
         || mutants != null
-        || !mutant.isEmpty()
         || moves != 0
         || injectsEach
         || continues
@@ -360,7 +359,7 @@ public final class Main implements Callable<Integer> {
     boolean hasOtherOption =
         hasOptionOfPlans() || faults != null || hasDefaultSettings || from != 1 || recheck != null;
     return workloads.equals(BacklogRun.NAME) && !hasOtherOption
-        ? Optional.of(BacklogRun.draw(firstSeed(), timeOr(BacklogRun.USUAL_TIME)))
+        ? Optional.of(BacklogRun.draw(firstSeed(), timeOr(BacklogRun.USUAL_TIME), mutant))
         : Optional.empty();
   }
 
@@ -377,13 +376,14 @@ public final class Main implements Callable<Integer> {
   private List<EverythingRun> parts() {
     if (hasOptionOfPlans()) {
       throw new IllegalArgumentException(
-          "the workload everything takes only --faults, --minutes, --seed, --from, --dist and --output");
+          "the workload everything takes only --faults, --minutes, --seed, --from, --mutant, --dist and --output");
     }
     return remaining(
         EverythingRun.parts(
             faults == null ? EverythingRun.USUAL_FAULTS : faults,
             timeOr(EverythingRun.USUAL_TIME),
-            firstSeed()));
+            firstSeed(),
+            mutant));
   }
 
   private Verdict runEverything() throws IOException {

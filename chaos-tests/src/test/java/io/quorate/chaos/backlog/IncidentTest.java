@@ -25,6 +25,7 @@ class IncidentTest {
   @Test
   void aFewSeedsHaveEachFeature() {
     assertThat(DRAWN).map(Incident::absence).contains(Absence.values());
+    assertThat(DRAWN).map(Incident::mistake).contains(Incident.Mistake.values());
     assertThat(DRAWN).map(Incident::node).containsOnly(1, 2, 3);
     assertThat(DRAWN).map(incident -> incident.queues().size()).containsOnly(1, 2, 3);
     assertThat(DRAWN).flatMap(Incident::queues).map(QueuePlan::remedy).contains(Remedy.values());

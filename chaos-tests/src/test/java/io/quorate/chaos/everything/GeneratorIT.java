@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 class GeneratorIT {
   /** Somewhat more than one run has. */
   private static final List<Scenario> SCENARIOS =
-      LongStream.range(0, 1_000).mapToObj(Generator::draw).toList();
+      LongStream.range(0, 1_000).mapToObj(seed -> Generator.draw(seed, true)).toList();
 
   /** The calls of gRPC and the routes of HTTP that can remove, move or misroute a message. */
   private static final Map<Verb, String> COMMANDS =
@@ -55,6 +55,8 @@ class GeneratorIT {
           Map.entry(Verb.PUBLISH, "PublishMessage|post /exchanges/_/_/publish"),
           Map.entry(Verb.TAKE, "GetMessages|post /queues/_/_/get"),
           Map.entry(Verb.PURGE, "PurgeQueue|delete /queues/_/_/contents"),
+          Map.entry(Verb.RESTORE, "RestoreTrashEntry|post /trash/_/restore"),
+          Map.entry(Verb.DROP_TRASH, "DropTrashEntries|delete /trash/_"),
           Map.entry(Verb.PAUSE, "PauseQueue|put /queues/_/_/pause"),
           Map.entry(Verb.RESUME, "put /queues/_/_/resume"),
           Map.entry(Verb.CANCEL_DELAYED, "CancelDelayedMessages|post /queues/_/_/cancel-delayed"),
@@ -73,8 +75,8 @@ class GeneratorIT {
   private static final List<String> NOT_DRAWN =
       List.of(
           // They read or copy.
-          "get .*|List\\w+|Get(Status|Queue|Migration|TransformedMessage)|PeekMessages",
-          "ExportDefinitions|Backup|ReplayStream|SetOffset|post /transform",
+          "get .*|List\\w+|Get(Status|Queue|Migration|TransformedMessage|TrashEntry)|PeekMessages",
+          "ExportDefinitions|Backup|Restore(Queue|Messages)|ReplayStream|SetOffset|post /transform",
           // They concern users, names and figures.
           "(Put|Delete)User|\\w+ /(users|user-limits|topic-permissions|session|sign-on)(/.*)?",
           "\\w+ /(cluster-name|feature-flags|reset|global-parameters)(/.*)?",
@@ -102,8 +104,14 @@ class GeneratorIT {
 
   @Test
   void aSeedGivesOneScenario() {
-    assertThat(Generator.draw(7)).isEqualTo(SCENARIOS.get(7));
+    assertThat(Generator.draw(7, true)).isEqualTo(SCENARIOS.get(7));
     assertThat(SCENARIOS).map(Scenario::actions).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void aClusterWithoutATrashGetsNoRestores() {
+    assertThat(LongStream.range(0, 100).mapToObj(seed -> Generator.draw(seed, false)))
+        .allMatch(scenario -> scenario.all(Verb.RESTORE, Verb.DROP_TRASH).findAny().isEmpty());
   }
 
   @Test

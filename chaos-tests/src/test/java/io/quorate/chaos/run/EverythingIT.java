@@ -18,7 +18,8 @@ class EverythingIT {
         new EverythingRun(
             EverythingRun.USUAL_FAULTS,
             EverythingRun.USUAL_TIME,
-            Long.getLong("quorate.chaos.seed", 7));
+            Long.getLong("quorate.chaos.seed", 7),
+            "");
 
     RunResult result =
         run.run(Repository.module().resolve("target/runs/everything-" + System.nanoTime()), false);

@@ -73,6 +73,15 @@ class MainTest {
   }
 
   @Test
+  void theWorkloadsWithTheirOwnJudgesTakeAMutant() {
+    String[] line = {"--workload", "backlog", "--mutant", "trash-kept"};
+
+    assertThat(Main.backlog(line).orElseThrow().command()).endsWith(" --mutant trash-kept");
+    assertThat(Main.parts("--mutant", "restored-twice").get(0).command())
+        .endsWith(" --mutant restored-twice");
+  }
+
+  @Test
   void backlogWithFaultsIsTheWorkloadThatEarlierReleasesCalledSo() {
     String line = "--workload backlog --faults crash";
 

@@ -46,7 +46,7 @@ class ShortSuiteIT {
   }
 
   private static void assertBacklogIsValid() throws IOException {
-    BacklogRun run = BacklogRun.draw(SEED, BacklogRun.USUAL_TIME);
+    BacklogRun run = BacklogRun.draw(SEED, BacklogRun.USUAL_TIME, "");
 
     RunResult result = run.run(FOLDER.resolve(BacklogRun.NAME + "-" + System.nanoTime()));
 

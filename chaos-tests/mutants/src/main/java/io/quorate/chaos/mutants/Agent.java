@@ -20,7 +20,7 @@ public final class Agent {
         .with(InitializationStrategy.NoOp.INSTANCE)
         .disableClassFormatChanges()
         .with(new ErrorListener())
-        .type(ElementMatchers.named(mutant.changedClass))
+        .type(ElementMatchers.namedOneOf(mutant.changedClasses.split(" ")))
         .transform((type, description, loader, module, domain) -> type.visit(mutant.change))
         .installOn(instrumentation);
     System.err.println("mutant " + name + ": " + mutant.defect);

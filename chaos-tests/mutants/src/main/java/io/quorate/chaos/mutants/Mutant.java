@@ -33,15 +33,30 @@ enum Mutant {
   PURGE_THROWS(
       "a purge throws an exception when it is applied",
       "io.quorate.log.v1.Purge",
-      Advice.to(Throw.class).on(named("getUpToPosition")));
+      Advice.to(Throw.class).on(named("getUpToPosition"))),
+
+  RESTORED_TWICE(
+      "a restore repeats every second step, and the target does not recognize the messages",
+      "io.quorate.log.v1.TrashChange$Builder io.quorate.log.v1.TrashRestore",
+      new AsmVisitorWrapper.Compound(
+          Advice.to(ForgetProgress.class).on(named("setRestoredUpTo")),
+          Advice.to(RenameProducer.class).on(named("getProducer")))),
+
+  TRASH_KEPT(
+      "the trash seems to take no space, so it stays through a disk alarm",
+      "io.quorate.log.v1.TrashSummary",
+      Advice.to(ReturnZero.class).on(named("getDiskBytes")));
 
   final String defect;
-  final String changedClass;
+
+  /** Their names have spaces between them. */
+  final String changedClasses;
+
   final AsmVisitorWrapper change;
 
-  Mutant(String defect, String changedClass, AsmVisitorWrapper change) {
+  Mutant(String defect, String changedClasses, AsmVisitorWrapper change) {
     this.defect = defect;
-    this.changedClass = changedClass;
+    this.changedClasses = changedClasses;
     this.change = change;
   }
 
@@ -69,6 +84,33 @@ enum Mutant {
         @Advice.FieldValue("position") long position,
         @Advice.FieldValue(value = "forced", readOnly = false) boolean forced) {
       forced |= position > 64 << 10;
+    }
+  }
+
+  /** A system property remembers the turn, because the changed class can get no field. */
+  static final class ForgetProgress {
+    @Advice.OnMethodEnter
+    static void enter(@Advice.Argument(value = 0, readOnly = false) long position) {
+      if (System.clearProperty("mutant.forgot") == null) {
+        System.setProperty("mutant.forgot", "true");
+        position = 0;
+      }
+    }
+  }
+
+  /** Each call returns another name. */
+  static final class RenameProducer {
+    @Advice.OnMethodExit
+    static void exit(@Advice.Return(readOnly = false) String producer) {
+      producer = Long.toHexString(System.nanoTime());
+    }
+  }
+
+  /** The method returns 0. */
+  static final class ReturnZero {
+    @Advice.OnMethodExit
+    static void exit(@Advice.Return(readOnly = false) long value) {
+      value = 0;
     }
   }
 

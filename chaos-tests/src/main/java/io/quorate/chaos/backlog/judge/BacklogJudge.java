@@ -26,6 +26,14 @@ public final class BacklogJudge {
     if (queue.damaged > 0) {
       violations.add("%s: %d bodies are damaged".formatted(queue.name, queue.damaged));
     }
+    if (queue.restoredTwice > 0) {
+      violations.add(
+          "%s: %d messages were restored twice".formatted(queue.name, queue.restoredTwice));
+    }
+    if (queue.restoredLate > 0) {
+      violations.add(
+          "%s: %d messages were restored out of order".formatted(queue.name, queue.restoredLate));
+    }
     if (queue.purgeCount < queue.purged.size()) {
       violations.add(
           "%s: messages were lost before the purge: expected it to count %d, got %d"
@@ -36,6 +44,11 @@ public final class BacklogJudge {
         queue, "came after their purge", queue.purged.stream().filter(queue.delivered::contains));
     if (queue.isDrained && !queue.confirmed.isEmpty()) {
       report(queue, "are lost", findLost(queue));
+      report(
+          queue,
+          "were not restored",
+          queue.confirmed.headSet(queue.restored).stream()
+              .filter(number -> !queue.delivered.contains(number)));
     } else {
       doubts.add(queue.name + " was not filled and drained");
     }

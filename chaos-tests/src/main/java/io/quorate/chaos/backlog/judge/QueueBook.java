@@ -6,7 +6,8 @@ import java.util.stream.IntStream;
 
 /**
  * What the clients did with one queue. Its messages are numbered from 0 in the order of publishing.
- * It gets at most one purge or one limit, while it has neither a consumer nor a publisher.
+ * It gets at most one purge or one limit, while it has neither a consumer nor a publisher. A
+ * restore from the trash comes before that, and before any delivery.
  */
 public final class QueueBook {
   final NavigableSet<Integer> confirmed = new TreeSet<>();
@@ -14,6 +15,15 @@ public final class QueueBook {
 
   /** The confirmed messages that were waiting when the queue was purged. */
   final NavigableSet<Integer> purged = new TreeSet<>();
+
+  /** The messages below this number have returned from the trash. */
+  int restored;
+
+  /** How many restored messages came again without the flag {@code redelivered}. */
+  int restoredTwice;
+
+  /** How many restored messages came for the first time after a later message. */
+  int restoredLate;
 
   final String name;
   int sent;
@@ -44,8 +54,18 @@ public final class QueueBook {
     IntStream.range(sent - count, sent).forEach(confirmed::add);
   }
 
-  public void onDelivered(int number) {
-    delivered.add(number);
+  public void onDelivered(int number, boolean isRedelivered) {
+    boolean isFirst = delivered.add(number);
+    if (number < restored && !isFirst && !isRedelivered) {
+      restoredTwice++;
+    } else if (number < restored && isFirst && number < delivered.last()) {
+      restoredLate++;
+    }
+  }
+
+  /** All messages so far were removed and restored, and a consumer takes them next. */
+  public void onRestored() {
+    restored = sent;
   }
 
   public void onDamaged() {

@@ -3,7 +3,9 @@ package io.quorate.chaos.backlog.judge;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * What one node showed after a cause of trouble had ended.
@@ -27,6 +29,11 @@ public record Recovery(
   /** A log has its open segment of 16 MiB, and keeps up to six others to write over them. */
   private static final long LOG_BYTES = 7 * (16 << 20);
 
+  /**
+   * The trash is emptied a twentieth of the file system before the alarm, which is a little more.
+   */
+  private static final long TRASH_ROOM_BYTES = 96 << 20;
+
   /** A status can be good for a moment before a node notices its trouble. */
   private static final int STEADY_LOOKS = 3;
 
@@ -37,8 +44,25 @@ public record Recovery(
    * @param trouble empty if the node is ready, and reports the health ok and a spare node
    * @param storedBytes what is in use on its disk, without the Raft logs
    * @param logBytes of its largest Raft log
+   * @param roomBytes what it can write before its disk alarm
+   * @param trashBytes of the bodies in each entry of the trash that has some
    */
-  public record Look(long millis, String trouble, long storedBytes, long logBytes) {}
+  public record Look(
+      long millis,
+      String trouble,
+      long storedBytes,
+      long logBytes,
+      long roomBytes,
+      List<Long> trashBytes) {
+    /** The evidence of a run from before the trash lacks the list. */
+    public Look {
+      trashBytes = Objects.requireNonNullElse(trashBytes, List.of());
+    }
+
+    boolean hasTrashWithoutRoom() {
+      return !trashBytes.isEmpty() && roomBytes < TRASH_ROOM_BYTES;
+    }
+  }
 
   /** Whether the health and the space are each either back or overdue. */
   public boolean isDecided() {
@@ -65,11 +89,19 @@ public record Recovery(
     int freed = firstOfLastStretch(this::hasSpace);
     if (freed == looks.size() || looks.get(freed).millis() > spaceLimit().toMillis()) {
       Look bad = looks.get(Math.max(0, freed - 1));
+      if (bad.hasTrashWithoutRoom()) {
+        violations.add(
+            prefix
+                + "an empty trash on a low disk, got %d entries with %d MiB until the alarm after %d s"
+                    .formatted(
+                        bad.trashBytes().size(), bad.roomBytes() >> 20, bad.millis() / 1000));
+        return violations;
+      }
       violations.add(
           prefix
               + "at most %d MiB on disk and %d MiB in a log within %d s, got %d and %d after %d s"
                   .formatted(
-                      allowedBytes() >> 20,
+                      allowedBytes(bad) >> 20,
                       LOG_BYTES >> 20,
                       spaceLimit().toSeconds(),
                       bad.storedBytes() >> 20,
@@ -94,12 +126,18 @@ public record Recovery(
   }
 
   private boolean hasSpace(Look look) {
-    return look.storedBytes() <= allowedBytes() && look.logBytes() <= LOG_BYTES;
+    return !look.hasTrashWithoutRoom()
+        && look.storedBytes() <= allowedBytes(look)
+        && look.logBytes() <= LOG_BYTES;
   }
 
-  private long allowedBytes() {
+  /** The trash is dropped before a drain, after which no queue is listed as waiting. */
+  private long allowedBytes(Look look) {
+    List<Long> trash = waitingBytes.isEmpty() ? List.of() : look.trashBytes();
     return EMPTY_BYTES
-        + waitingBytes.stream().mapToLong(bytes -> bytes == 0 ? 0 : bytes + PAGE_FILE_BYTES).sum();
+        + Stream.concat(waitingBytes.stream(), trash.stream())
+            .mapToLong(bytes -> bytes == 0 ? 0 : bytes + PAGE_FILE_BYTES)
+            .sum();
   }
 
   public Look last() {

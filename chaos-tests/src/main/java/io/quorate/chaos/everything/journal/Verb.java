@@ -41,7 +41,16 @@ public enum Verb {
   READ,
   /** Peeks at the head of a queue. The step has the dead letters that wait there. */
   PEEK_LETTERS,
+  /** Peeks at all of a queue. The step has its messages in their order, without dead letters. */
+  PEEK,
   PURGE,
+  /**
+   * Restores all that the trash has of the target {@code to} a queue, which is always the same for
+   * one target, and waits for the end. It counts as refused if an entry has yielded.
+   */
+  RESTORE,
+  /** Drops all that the trash has of the target. */
+  DROP_TRASH,
   PAUSE,
   RESUME,
   CANCEL_DELAYED,

@@ -20,6 +20,7 @@ public final class Judge {
   private final Steps steps;
   private final Topology topology;
   private final Traffic traffic;
+  private final Restores restores;
   private final boolean isRestored;
   private final Map<Integer, Message> messages = new TreeMap<>();
   private final Map<Integer, List<Step>> deliveries = new TreeMap<>();
@@ -32,6 +33,7 @@ public final class Judge {
     steps = new Steps(scenario, backup);
     topology = new Topology(steps);
     traffic = new Traffic(steps, topology);
+    restores = new Restores(steps, topology, traffic);
     isRestored = !backup.isEmpty();
     for (Step publish : steps.of(Verb.PUBLISH).toList()) {
       int first = publish.action().number("first");
@@ -62,6 +64,7 @@ public final class Judge {
   public List<Breach> breaches() {
     breaches.clear();
     deliveries.forEach(this::checkDeliveries);
+    checkRestores();
     if (isComplete()) {
       answered(Verb.PUBLISH).forEach(this::checkConfirmed);
     }
@@ -75,11 +78,15 @@ public final class Judge {
         .forEach(
             step ->
                 report(
-                    Breach.Rule.OWED_LETTERS,
+                    step.action().has("to") ? Breach.Rule.EXACT_RESTORE : Breach.Rule.OWED_LETTERS,
                     "'%s' has messages that no client can get".formatted(step.target()),
                     -1,
                     Set.of(step.target())));
     return List.copyOf(breaches.values());
+  }
+
+  public long returnedFromTrash() {
+    return restores.peeksAroundRemovals().mapToLong(Restores.Peeks::countReturned).sum();
   }
 
   public long confirmed() {
@@ -162,6 +169,28 @@ public final class Judge {
         }
       }
     }
+  }
+
+  private void checkRestores() {
+    for (Step peek : restores.peeksWithoutCopies().toList()) {
+      peek.messages().stream()
+          .distinct()
+          .filter(number -> steps.count(peek, number) > 1)
+          .forEach(number -> reportRestore("twice", peek.target(), number));
+    }
+    for (Restores.Peeks peeks : restores.peeksAroundRemovals().toList()) {
+      peeks
+          .findMisplaced()
+          .ifPresent(number -> reportRestore("out of order", peeks.target(), number));
+    }
+  }
+
+  private void reportRestore(String how, String queue, int number) {
+    report(
+        Breach.Rule.EXACT_RESTORE,
+        "restored %s into '%s'".formatted(how, queue),
+        number,
+        Set.copyOf(topology.queues()));
   }
 
   private void checkRights() {

@@ -143,6 +143,10 @@ record Rules(
     return has("dead-letter-exchange");
   }
 
+  boolean isTrashOff() {
+    return Boolean.FALSE.equals(policy.get("trash")) || Boolean.FALSE.equals(operator.get("trash"));
+  }
+
   boolean isFederated() {
     return policy.keySet().stream().anyMatch(key -> key.startsWith("federation-upstream"));
   }

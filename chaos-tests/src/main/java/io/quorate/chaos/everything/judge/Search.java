@@ -10,6 +10,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -192,13 +193,36 @@ final class Search {
   // ---- commands
 
   private boolean isDeleted(Stay stay) {
-    return topology.deletions(stay.queue()).anyMatch(stay.span()::overlaps);
+    return topology
+        .deletions(
+            stay.queue(), deletion -> canMissTrash(deletion) || endsAfterRemoval(stay, deletion))
+        .anyMatch(stay.span()::overlaps);
+  }
+
+  /** A message that arrives during a deletion is confirmed, but need not enter the queue. */
+  private boolean canMissTrash(Step deletion) {
+    return message.arrival().to() >= deletion.start()
+        || !traffic.hasOnlyPublishersAndRestores(deletion.target());
+  }
+
+  /** A purge or a deletion that was undone only passes the message on. */
+  private boolean endsAfterRemoval(Stay stay, Step removal) {
+    if (!Span.of(removal).overlaps(stay.span())) {
+      return false;
+    }
+    Optional<String> target = new Restores(steps, topology, traffic).targetOf(removal);
+    if (target.isEmpty()) {
+      return true;
+    }
+    meet(Breach.Rule.EXACT_RESTORE);
+    return ends(new Stay(target.get(), Way.RESTORED, Math.max(stay.since(), removal.start())));
   }
 
   private boolean isRemovedByCommand(Stay stay) {
     return steps
         .on(stay.queue(), Verb.PURGE, Verb.REPAIR_DELETE, Verb.CANCEL_DELAYED, Verb.TAKE)
-        .anyMatch(step -> Span.of(step).overlaps(stay.span()) && canRemove(step));
+        .filter(step -> Span.of(step).overlaps(stay.span()) && canRemove(step))
+        .anyMatch(step -> step.verb() != Verb.PURGE || endsAfterRemoval(stay, step));
   }
 
   private boolean canRemove(Step step) {
@@ -218,6 +242,7 @@ final class Search {
   private boolean endsAfterMove(Stay stay, Flow flow) {
     if (flow.way() == Way.DROPPED
         || flow.way() == Way.ACKED
+        || flow.way() == Way.RESTORED
         || !flow.isFor(message.number())
         || flow.span().to() < stay.arrival().from()
         || !traffic.reach(message.publish()).contains(flow.to())) {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -60,10 +61,15 @@ final class Topology {
   }
 
   /** When a queue or an exchange can have been deleted, other than by expiry. */
-  Stream<Span> deletions(String name) {
+  private Stream<Span> deletions(String name) {
+    return deletions(name, command -> true);
+  }
+
+  /** As {@link #deletions(String)}, with only some of the commands that name it. */
+  Stream<Span> deletions(String name, Predicate<Step> isCounted) {
     Stream<Span> commands =
         Stream.concat(
-                steps.changes(name, Verb.DELETE, Verb.DELETE_EXCHANGE),
+                steps.changes(name, Verb.DELETE, Verb.DELETE_EXCHANGE).filter(isCounted),
                 steps.changes("", Verb.DELETE_VHOST))
             .map(Span::of);
     Stream<Step> users =
@@ -215,9 +221,21 @@ final class Topology {
     return bind.outcome() != Outcome.REFUSED
         && bind.start() <= span.to()
         && unbinds(bind)
+            .filter(unbind -> !canBeUndone(unbind, span))
             .noneMatch(
                 step ->
                     step.isOk() && step.start() > Span.of(bind).to() && step.end() < span.from());
+  }
+
+  /** A restore brings back the bindings that its queue had before a deletion. */
+  private boolean canBeUndone(Step unbind, Span span) {
+    return steps
+            .on(unbind.target(), Verb.PURGE, Verb.DELETE)
+            .anyMatch(removal -> removal.start() <= unbind.end())
+        && steps
+            .on(unbind.target(), Verb.RESTORE)
+            .map(Span::of)
+            .anyMatch(new Span(unbind.start(), span.to())::overlaps);
   }
 
   private boolean isBound(Step bind, Span span) {

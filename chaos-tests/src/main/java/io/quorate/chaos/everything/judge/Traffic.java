@@ -23,6 +23,7 @@ final class Traffic {
     BRIDGED,
     MOVED,
     RETRIED,
+    RESTORED,
     ACKED,
     UNKNOWN
   }
@@ -74,6 +75,15 @@ final class Traffic {
     steps
         .of(Verb.MOVE_MESSAGES, Verb.REPAIR_MOVE)
         .forEach(step -> addCommand(step, step.action().text("to"), Way.MOVED));
+    for (Step step : steps.of(Verb.RESTORE).toList()) {
+      flows.add(
+          new Flow(
+              step.target(),
+              step.action().text("to"),
+              Way.RESTORED,
+              new Span(0, step.end()),
+              null));
+    }
     for (String origin : topology.queues()) {
       if (topology.hasEver(origin, "dead-letter-exchange")) {
         steps.of(Verb.REPAIR_RETRY).forEach(step -> addCommand(step, origin, Way.RETRIED));
@@ -127,6 +137,10 @@ final class Traffic {
 
   boolean hasOnlyPublishers(String queue) {
     return into(queue).findAny().isEmpty();
+  }
+
+  boolean hasOnlyPublishersAndRestores(String queue) {
+    return into(queue).allMatch(flow -> flow.way() == Way.RESTORED);
   }
 
   /** The queues that the messages of a publish can have entered. */

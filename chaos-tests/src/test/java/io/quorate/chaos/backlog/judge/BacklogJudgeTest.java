@@ -23,6 +23,10 @@ class BacklogJudgeTest {
     final List<Integer> plain = new ArrayList<>(List.of(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 9, 12));
     List<Integer> afterPurge = List.of(11, 12);
     List<Integer> afterLimit = List.of(8, 9, 10, 12);
+    List<Integer> afterRestore = List.of(0, 1, 2);
+    List<Long> waitingBytes = List.of(10 * MIB, 0L);
+    List<Long> trashBytes = List.of();
+    long roomBytes;
     int purgeCount = 9;
     boolean isDrained = true;
     int healthySecond = 120;
@@ -38,6 +42,7 @@ class BacklogJudgeTest {
       fill(evidence.addQueue("plain"), queue -> {}, plain);
       fill(evidence.addQueue("purged"), queue -> queue.onPurged(purgeCount), afterPurge);
       fill(evidence.addQueue("limited"), queue -> queue.onLimited(4), afterLimit);
+      restore(evidence.addQueue("restored"));
       evidence.recoveries().add(watch());
       change.accept(evidence);
       return evidence;
@@ -46,26 +51,45 @@ class BacklogJudgeTest {
     private void fill(QueueBook queue, Consumer<QueueBook> remedy, List<Integer> delivered) {
       queue.onSent(10);
       queue.onConfirmed(10);
-      queue.onDelivered(0);
+      queue.onDelivered(0, false);
       queue.onSent(2);
       remedy.accept(queue);
       queue.onSent(1);
       queue.onConfirmed(1);
-      delivered.forEach(queue::onDelivered);
+      delivered.forEach(number -> queue.onDelivered(number, false));
       if (isDrained) {
         queue.onDrained();
       }
     }
 
+    /** A redelivery is no duplicate, and a later limit excuses no restored message. */
+    private void restore(QueueBook queue) {
+      queue.onSent(3);
+      queue.onConfirmed(3);
+      queue.onRestored();
+      afterRestore.forEach(number -> queue.onDelivered(number, false));
+      queue.onDelivered(0, true);
+      queue.onLimited(1);
+      queue.onDrained();
+    }
+
+    Run keepTrash() {
+      trashBytes = List.of(5 * MIB);
+      storedBytes += (5 + 32) * MIB;
+      roomBytes = 96 * MIB;
+      return this;
+    }
+
     private Recovery watch() {
-      Recovery recovery =
-          new Recovery("a purge", 3, hasStarted, List.of(10 * MIB, 0L), new ArrayList<>());
+      Recovery recovery = new Recovery("a purge", 3, hasStarted, waitingBytes, new ArrayList<>());
       do {
         int second = recovery.looks().size();
         assertThat(second).as("the watch ends").isLessThan(130);
         String trouble = second < healthySecond || second == relapseSecond ? "it sits out" : "";
         long bytes = second < freedSecond ? 150 * MIB : storedBytes;
-        recovery.looks().add(new Look(second * 1000L, trouble, bytes, logBytes));
+        recovery
+            .looks()
+            .add(new Look(second * 1000L, trouble, bytes, logBytes, roomBytes, trashBytes));
       } while (!recovery.isDecided());
       return recovery;
     }
@@ -100,8 +124,19 @@ class BacklogJudgeTest {
         .isEqualTo(Verdict.INVALID);
   }
 
+  @Test
+  void theTrashMayTakeSpaceFarFromTheAlarm() throws IOException {
+    assertThat(judge(Run::keepTrash).findings()).isEmpty();
+  }
+
   static List<Mutation> defects() {
     return List.of(
+        new Mutation("restored twice", run -> run.afterRestore = List.of(0, 1, 1, 2)),
+        new Mutation("not restored, the first is 1", run -> run.afterRestore = List.of(0, 2)),
+        new Mutation("restored out of order", run -> run.afterRestore = List.of(0, 2, 1)),
+        new Mutation("an empty trash on a low disk", run -> run.keepTrash().roomBytes--),
+        new Mutation("at most 95 MiB on disk", run -> run.keepTrash().storedBytes++),
+        new Mutation("at most 16 MiB on disk", run -> run.keepTrash().waitingBytes = List.of()),
         new Mutation("plain: 1 messages are lost, the first is 1", run -> run.plain.remove(1)),
         new Mutation("never published, the first is 13", run -> run.plain.add(13)),
         new Mutation("are lost, the first is 12", run -> run.afterPurge = List.of(11)),

@@ -1,6 +1,7 @@
 package io.quorate.chaos.everything.judge;
 
 import static io.quorate.chaos.everything.judge.Breach.Rule.CURRENT_CATALOG;
+import static io.quorate.chaos.everything.judge.Breach.Rule.EXACT_RESTORE;
 import static io.quorate.chaos.everything.judge.Breach.Rule.OWED_LETTERS;
 import static io.quorate.chaos.everything.judge.Breach.Rule.OWN_WORK;
 import static io.quorate.chaos.everything.judge.Breach.Rule.STATE_FOLLOWS_RULE;
@@ -21,6 +22,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Each excuse, with a history that it covers and a similar one that it does not. */
 class JudgeTest {
@@ -468,6 +471,60 @@ class JudgeTest {
         .take("q", "reject", 0)
         .restore()
         .breaks(WHOLE_BACKUP);
+  }
+
+  private static Planted removed(Verb removal) {
+    return queue().publish("q", 2).peek("q", 0, 1).then(removal, "q");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PURGE,q", "PURGE,sink", "DELETE,q", "DELETE,sink"})
+  void aRestoreReturnsEachMessageOnceAndInOrder(Verb removal, String to) {
+    Supplier<Planted> undone =
+        () -> removed(removal).then(Verb.DECLARE, "q").publish(to, 1).peek(to, 2).undo(to);
+
+    undone.get().peek(to, 2, 0, 1).ack(to, 2, 0, 1).isAllowed();
+    undone.get().peek(to, 2, 0).ack(to, 2, 0).breaks(EXACT_RESTORE);
+    undone.get().peek(to, 2, 0, 1, 1).ack(to, 2, 0, 1, 1).breaks(EXACT_RESTORE);
+    undone.get().peek(to, 2, 1, 0).ack(to, 2, 1, 0).breaks(EXACT_RESTORE);
+    undone.get().peek(to, 0, 1, 2).ack(to, 0, 1, 2).breaks(EXACT_RESTORE);
+    assertThat(undone.get().peek(to, 2, 0, 1).judge().returnedFromTrash()).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PURGE", "DELETE"})
+  void aRemovalExcusesUnlessItWasCertainlyUndone(Verb removal) {
+    removed(removal).but(Outcome.UNKNOWN).undo("q").isAllowed();
+    removed(removal).undo("q").but(Outcome.REFUSED).isAllowed();
+    removed(removal).undo("q").but(Outcome.UNKNOWN).undo("q").isForbidden();
+    removed(removal).then(Verb.DROP_TRASH, "q").undo("q").isAllowed();
+    removed(removal).undo("q").then(Verb.DROP_TRASH, "q").isForbidden();
+    removed(removal).undo("q").then(removal, "q").isAllowed();
+    removed(removal).undo("q").then(removal, "q").undo("q").isForbidden();
+    queue().policy("trash", false).publish("q", 1).then(removal, "q").undo("q").isAllowed();
+    removed(removal).policy("trash", false).undo("q").isForbidden();
+    removed(removal).backUp().restore().undo("q").breaks(WHOLE_BACKUP);
+  }
+
+  @Test
+  void onlyADeletionLetsAnArrivingMessageMissTheTrash() {
+    queue().publish("q", 1).meanwhile().then(Verb.DELETE, "q").undo("q").isAllowed();
+    queue().publish("q", 1).meanwhile().then(Verb.PURGE, "q").undo("q").isForbidden();
+  }
+
+  @Test
+  void aMessageThatAPurgeHasLeftStaysInFront() {
+    removed(Verb.PURGE).peek("q", 1).undo("q").peek("q", 1, 0).ack("q", 1, 0).isAllowed();
+    removed(Verb.PURGE).peek("q").undo("q").peek("q", 1, 0).ack("q", 1, 0).isForbidden();
+  }
+
+  @Test
+  void aRestoreCanBringABindingBack() {
+    Supplier<Planted> unbound =
+        () -> queue().fanout("x", "q").then(Verb.DELETE, "q").then(Verb.UNBIND, "q", "source", "x");
+
+    unbound.get().undo("q").publish("x", 1).ack("q", 0).isAllowed();
+    unbound.get().publish("x", 1).undo("q").ack("q", 0).isForbidden();
   }
 
   @Test

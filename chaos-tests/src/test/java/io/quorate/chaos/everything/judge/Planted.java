@@ -104,6 +104,15 @@ final class Planted {
     return take(queue, "ack", messages);
   }
 
+  Planted peek(String queue, Integer... messages) {
+    return add(Action.of(Verb.PEEK, queue), List.of(messages));
+  }
+
+  /** Restores the trash of {@code q}. */
+  Planted undo(String to) {
+    return then(Verb.RESTORE, "q", "to", to);
+  }
+
   Planted backUp() {
     return then(Verb.BACKUP, "backup");
   }
