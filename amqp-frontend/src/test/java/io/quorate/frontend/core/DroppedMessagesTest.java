@@ -21,8 +21,10 @@ import io.quorate.mqtt.RawMqttClient;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.message.Completion;
+import io.quorate.raftqueue.api.message.GetResult;
 import io.quorate.raftqueue.api.message.Messages;
 import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.api.pattern.NamePattern;
@@ -41,6 +43,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 import org.apache.qpid.jms.JmsConnectionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -415,6 +418,46 @@ class DroppedMessagesTest {
         (long) (broker.count("quorate.amqp.messages.delivered.auto.ack") - deliveredBefore);
     long gone = dropped().getOrDefault(DropReason.CONSUMER_GONE, 0L);
     assertThat(delivered + gone + channel.messageCount(name)).isEqualTo(count);
+  }
+
+  @Test
+  void a_get_that_loses_its_messages_does_not_use_up_their_delivery_limit() throws Exception {
+    channel.queueDeclare(
+        name, true, false, false, Map.of("x-queue-type", "quorum", "x-delivery-limit", 2));
+    fill("", name, 1);
+    Broker real = broker.queues();
+    QueueRef queue = real.catalog().queue("/", name).ref();
+    UnaryOperator<GetResult> lose =
+        got -> {
+          if (got.delivery() != null) {
+            real.requeue(
+                queue, got.consumer(), new long[] {got.delivery().getPosition()}, outcome -> {});
+          }
+          return got;
+        };
+    Broker losing =
+        (Broker)
+            Proxy.newProxyInstance(
+                Broker.class.getClassLoader(),
+                new Class<?>[] {Broker.class},
+                (proxy, method, arguments) ->
+                    method.getName().equals("get")
+                        ? real.get(queue, false).thenApply(lose)
+                        : method.invoke(real, arguments));
+
+    var got =
+        new AdminMessages(losing, SettingValues.DEFAULTS)
+            .get(
+                real.catalog().user("guest"),
+                "/",
+                name,
+                10,
+                1 << 20,
+                Messages.Release.REQUEUE,
+                () -> true);
+
+    assertThatThrownBy(got::get).hasMessageContaining("has taken its messages back");
+    assertThat(channel.messageCount(name)).isOne();
   }
 
   @Test

@@ -42,9 +42,11 @@ import io.quorate.raftqueue.api.stats.MessageEvent;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import java.util.function.BooleanSupplier;
@@ -254,6 +256,7 @@ public final class AdminMessages implements Messages {
   private static final class Got {
     final QueueDefinition queue;
     final List<Delivery> messages = new ArrayList<>();
+    final Set<Long> positions = new LinkedHashSet<>();
     final BooleanSupplier isAwaited;
     long consumer;
 
@@ -271,6 +274,12 @@ public final class AdminMessages implements Messages {
               if (delivery != null) {
                 got.messages.add(convert(delivery));
                 got.consumer = result.consumer();
+                // Going on would show the messages twice, and use up their delivery limits.
+                if (!got.positions.add(delivery.getPosition())) {
+                  throw new RefusedException(
+                      Reason.UNAVAILABLE,
+                      "the queue has taken its messages back, as after a failover; try again");
+                }
               }
               if (!got.isAwaited.getAsBoolean()) {
                 throw new RefusedException(
@@ -294,7 +303,7 @@ public final class AdminMessages implements Messages {
     if (release == Release.ACK) {
       broker.messageCounts().of(got.queue.vhost()).add(MessageEvent.ACK, got.messages.size());
     }
-    long[] positions = got.messages.stream().mapToLong(Delivery::getPosition).toArray();
+    long[] positions = got.positions.stream().mapToLong(Long::longValue).toArray();
     return await(
         done -> {
           switch (release) {
