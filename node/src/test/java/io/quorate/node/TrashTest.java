@@ -49,7 +49,7 @@ class TrashTest extends ThreeNodeFixture {
   void aDeletedQueueReturnsWithArgumentsBindingsAndProperties() throws Exception {
     declare("ranked", Map.of("x-max-priority", 5), List.of("acked", "unacked"));
     channel.exchangeDeclare("gone", "fanout", true, true, null);
-    channel.queueBind("ranked", "gone", "");
+    channel.queueBind("ranked", "gone", "", Map.of("zone", "eu"));
     channel.queueBind("ranked", "amq.topic", "ranked.#");
     channel.basicGet("ranked", true);
     channel.basicGet("ranked", false);
@@ -60,7 +60,11 @@ class TrashTest extends ThreeNodeFixture {
     assertThat(channel.queueDelete("ranked").getMessageCount()).isEqualTo(1);
 
     assertThat(quorate.succeed("trash show ranked"))
-        .contains("deleted by guest", "x-max-priority=5", "from amq.topic with the key 'ranked.#'");
+        .contains(
+            "deleted by guest",
+            "zone=eu",
+            "x-max-priority=5",
+            "from amq.topic with the key 'ranked.#'");
     assertThat(api.succeed("GET", "definitions", "") + api.succeed("GET", "queues", ""))
         .doesNotContain("ranked");
     assertThat(quorate.succeed("trash restore ranked"))
@@ -240,7 +244,9 @@ class TrashTest extends ThreeNodeFixture {
     List<Callable<?>> ways =
         List.of(
             () -> quorate.succeed("queue purge secret --forever"),
-            () -> quorate.succeed("queue delete secret --forever"),
+            () ->
+                assertThat(quorate.succeed("queue delete secret --forever"))
+                    .contains("earlier stays in the trash"),
             () -> api.succeed("DELETE", "queues/%2F/secret/contents?forever=true", ""),
             () -> api.succeed("DELETE", "queues/%2F/secret?forever=true", ""),
             () -> quorate.succeed("queue purge secret") + quorate.succeed("trash drop secret"),
@@ -313,7 +319,8 @@ class TrashTest extends ThreeNodeFixture {
     assertThat(quorate.fail("trash restore carts --vhost shop")).contains("--deleted-vhost");
 
     quorate.succeed("vhost delete shop");
-    assertThat(runPrintedCommand(deleted)).contains("new queue carts", "new queue bills");
+    assertThat(runPrintedCommand(deleted))
+        .contains("new queue carts", "new queue bills", "quorate user grant");
     assertThat(quorate.succeed("queue peek carts --vhost shop")).contains("item");
     quorate.succeed("vhost delete shop --forever");
     assertThat(entries("carts")).singleElement().asString().contains("\"state\":\"restored\"");

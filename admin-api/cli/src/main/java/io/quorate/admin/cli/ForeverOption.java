@@ -1,6 +1,7 @@
 package io.quorate.admin.cli;
 
 import io.quorate.admin.v1.UndoOffer;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** Whether a purge or a deletion passes the trash by. */
@@ -17,5 +18,12 @@ final class ForeverOption {
       return " for ever";
     }
     return plan.getObstacle().isEmpty() ? "" : " for ever, because " + plan.getObstacle();
+  }
+
+  /** What the answer has to add; null for nothing. */
+  @Nullable String advice(@Nullable String undo) {
+    return isSet
+        ? "what was purged or deleted earlier stays in the trash: see 'quorate trash list' and 'quorate trash drop'"
+        : undo;
   }
 }

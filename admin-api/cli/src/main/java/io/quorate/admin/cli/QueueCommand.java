@@ -348,7 +348,7 @@ final class QueueCommand extends CommandGroup {
                 : "remove %s of queue %s".formatted(count(plan.getMessages(), "message"), name)
                     + forever.warning(plan.getUndo()),
         reply -> "queue %s is purged of %s".formatted(name, count(reply.getMessages(), "message")),
-        reply -> TrashText.undo(reply.getUndo()));
+        reply -> forever.advice(TrashText.undo(reply.getUndo())));
   }
 
   @Command(
@@ -443,7 +443,7 @@ final class QueueCommand extends CommandGroup {
                     + contents(plan)
                     + forever.warning(plan.getUndo()),
         reply -> "queue " + name + (reply.getMissing() ? " does not exist" : " is deleted"),
-        reply -> TrashText.undo(reply.getUndo()));
+        reply -> forever.advice(TrashText.undo(reply.getUndo())));
   }
 
   private static String contents(DeleteQueueResponse queue) {

@@ -66,6 +66,10 @@ final class ReportCommand implements Runnable {
     } catch (IOException e) {
       throw AdminException.failed(
           "cannot write the report to %s: %s".formatted(target, TextFile.reason(e)));
+    } catch (AdminException e) {
+      throw e.exitCode() == ExitCodes.UNREACHABLE
+          ? e.withHint("check --endpoint; a node without a majority answers only with --key")
+          : e;
     }
     root.print(
         out -> out.println(Table.printable("wrote " + target)),

@@ -104,6 +104,10 @@ final class TrashCommand extends CommandGroup {
       List<TrashEntry> entries = find(client, choice, isForAll);
       new TrashRestores(root, client).run(isForAll ? ofLastDeletion(entries) : entries, to);
     }
+    if (isForAll) {
+      root.printNote(
+          "the trash has no exchanges, policies or permissions: give users access again with 'quorate user grant'");
+    }
   }
 
   /**
@@ -166,6 +170,24 @@ final class TrashCommand extends CommandGroup {
         GetTrashEntryRequest.newBuilder().setId(id).build());
   }
 
+  /**
+   * A list waits only briefly for a shard, which is not enough during an election or after a start.
+   */
+  private ListTrashResponse listAll(AdminClient client, String vhost, String queue) {
+    ListTrashRequest request =
+        ListTrashRequest.newBuilder().setVhost(vhost).setQueue(queue).build();
+    RestoreWait wait = new RestoreWait(root, 0);
+    while (true) {
+      ListTrashResponse reply = client.call(TrashServiceGrpc.getListTrashMethod(), request);
+      if (reply.getSilentShardsCount() == 0) {
+        return reply;
+      } else if (wait.hasStalled()) {
+        throw AdminException.failed(silence(reply)).withHint("try again, or use --id");
+      }
+      wait.pause();
+    }
+  }
+
   /** Returns at least one entry, the latest first. */
   private List<TrashEntry> find(AdminClient client, Choice choice, boolean isForAll) {
     if ((choice.id == null) == (choice.queue.isEmpty() && !isForAll)) {
@@ -175,13 +197,7 @@ final class TrashCommand extends CommandGroup {
       return List.of(get(client, choice.id));
     }
     String vhost = choice.vhost.name.isEmpty() ? "/" : choice.vhost.name;
-    ListTrashResponse reply =
-        client.call(
-            TrashServiceGrpc.getListTrashMethod(),
-            ListTrashRequest.newBuilder().setVhost(vhost).setQueue(choice.queue).build());
-    if (reply.getSilentShardsCount() > 0) {
-      throw AdminException.failed(silence(reply)).withHint("try again, or use --id");
-    }
+    ListTrashResponse reply = listAll(client, vhost, choice.queue);
     List<TrashEntry> found =
         reply.getEntriesList().stream()
             .filter(entry -> entry.getVhostDeleted() == choice.isOfDeletedVhost)

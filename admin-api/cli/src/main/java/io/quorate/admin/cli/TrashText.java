@@ -33,7 +33,7 @@ final class TrashText {
     String word = vhost.matches("[\\w./-]+") ? vhost : "'" + vhost.replace("'", "'\\''") + "'";
     return entries == 0
         ? null
-        : "to restore its %s with messages: quorate trash restore --deleted-vhost --all --vhost=%s"
+        : "to restore its %s with messages, import its definitions if you have an export, and run: quorate trash restore --deleted-vhost --all --vhost=%s"
             .formatted(count(entries, "queue"), word);
   }
 
@@ -73,7 +73,10 @@ final class TrashText {
             one ->
                 line.accept(
                     "Binding",
-                    "from %s with the key '%s'".formatted(one.getSource(), one.getRoutingKey())));
+                    "from %s with the key '%s'".formatted(one.getSource(), one.getRoutingKey())
+                        + (one.getArguments().getFieldsCount() == 0
+                            ? ""
+                            : " and " + Structs.toMap(one.getArguments()))));
   }
 
   private static String vhost(TrashEntry entry) {

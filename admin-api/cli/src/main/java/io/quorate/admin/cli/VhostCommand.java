@@ -121,7 +121,7 @@ final class VhostCommand extends CommandGroup {
                     + contents(plan)
                     + forever.warning(UndoOffer.getDefaultInstance()),
         reply -> "vhost " + name + (reply.getMissing() ? " does not exist" : " is deleted"),
-        reply -> TrashText.undoOfVhost(name, reply.getTrashEntries()));
+        reply -> forever.advice(TrashText.undoOfVhost(name, reply.getTrashEntries())));
   }
 
   private static String contents(DeleteVhostResponse vhost) {
