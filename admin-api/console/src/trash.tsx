@@ -93,7 +93,7 @@ export function Trash() {
         empty={filter ? 'No entries match the filter.' : 'Empty. The messages of a purged or deleted queue wait here, so that you can restore them.'}
         columns={[
           { name: 'Queue', cell: (one) => <><bdi>{one.queue}</bdi>{(one.vhost !== '/' || one.vhost_deleted) && <span class="quiet"> in {one.vhost_deleted && 'the deleted '}<bdi>{one.vhost}</bdi></span>}</> },
-          { name: 'Messages', number: true, cell: (one) => count(one.messages) },
+          { name: 'Messages', number: true, wide: true, cell: (one) => count(one.messages) },
           { name: 'Size', number: true, wide: true, cell: (one) => (one.remaining > 0 ? bytes(one.bytes) : '–') },
           { name: 'What happened', wide: true, cell: (one) => <>{CAUSES[one.cause]}{typeof one.user === 'string' && <> by <bdi>{one.user || 'the operator'}</bdi></>}, {moment(one.time_ms / 1000)}</> },
           { name: 'State', cell: (one) => <State entry={one} /> },
