@@ -404,12 +404,14 @@ class NodeProcessTest {
     assertThat(audit).content().contains("before");
     assertThat(log).content().contains("opened: user 'guest'");
     node.destroyForcibly().waitFor();
-    startReady(arguments);
-    CommandCalls.run(admin, "queue declare after", true);
+    // The reservations of the first ports may have ended by now.
+    int restarted = FreePort.reserve();
+    startReady("--raft-port %s --admin-port %s".formatted(freePort(), restarted));
+    CommandCalls.run(restarted, "queue declare after", true);
 
     NodeFixture.awaitAsserted(
         () ->
-            assertThat(CommandCalls.run(admin, "audit", true))
+            assertThat(CommandCalls.run(restarted, "audit", true))
                 .containsSubsequence("before", "after"));
   }
 

@@ -248,7 +248,11 @@ class TypedWordsTest {
             .getAsJsonObject("queue");
     assertThat(queue.get("name").getAsString()).isEqualTo(name);
     assertThat(queue.get("vhost").getAsString()).isEqualTo(name);
-    assertThat(done("vhost", "delete", "--", name)).isEqualTo("vhost " + name + " is deleted\n");
+    assertThat(done("vhost", "delete", "--", name).lines())
+        .satisfiesExactly(
+            line -> assertThat(line).isEqualTo("vhost " + name + " is deleted"),
+            line ->
+                assertThat(line).contains("quorate trash restore --deleted-vhost --all --vhost="));
   }
 
   @ParameterizedTest
