@@ -70,14 +70,20 @@ public final class TrashLabels {
   public LongFunction<@Nullable TrashLabel> ofPurge(@Nullable String user) {
     LongSupplier clock = clockMs;
     long timeMs = clock == null ? 0 : clock.getAsLong();
-    return queueId ->
-        catalog.<@Nullable TrashLabel>read(
-            state -> {
-              QueueDestination queue = state.queues().get(queueId);
-              return queue == null || whyNotKept(queue.definition()) != null
-                  ? null
-                  : Tombstones.label(queue, disposal(Disposal.Cause.PURGED, user), timeMs, state);
-            });
+    return queueId -> {
+      // The decision takes the catalog's lock itself, and that lock is not reentrant.
+      QueueDefinition known = catalog.queue(queueId);
+      if (known == null || whyNotKept(known) != null) {
+        return null;
+      }
+      return catalog.<@Nullable TrashLabel>read(
+          state -> {
+            QueueDestination queue = state.queues().get(queueId);
+            return queue == null
+                ? null
+                : Tombstones.label(queue, disposal(Disposal.Cause.PURGED, user), timeMs, state);
+          });
+    };
   }
 
   /** The definition and the bindings of a queue, for the catalog of a backup. */

@@ -11,6 +11,7 @@ import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.SavedQueue;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.HashMap;
@@ -18,7 +19,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -36,15 +42,48 @@ class TombstonesTest {
     restarted.applyProposals(index, entry);
   }
 
-  @ParameterizedTest
-  @CsvSource({"3, 1", "4, 1", "4, 2", "4, 3", "4, 4"})
-  void eachKeptQueueHasOneUntilItIsForgotten(int level, long seed) throws IOException {
+  private void enableTrash(int level) {
     Membership none = Membership.NONE;
     apply(
         new CatalogChange.PutMembership(
             new Membership(
                 1, level, none.nodes(), none.shards(), none.founding(), none.clusterId())));
     catalog.trashLabels().enable(() -> 7);
+  }
+
+  /** A reader that takes the lock twice waits for ever behind a writer that waits for it. */
+  @Test
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void purgesGetTheirLabelsWhileTheCatalogChanges() {
+    enableTrash(4);
+    CatalogChange declaration =
+        new CatalogChange.DeclareQueue("/", "a", true, false, false, null, 0, Map.of());
+    apply(declaration);
+    long id = catalog.queue("/", "a").ref().id();
+    Runnable purges =
+        () -> {
+          for (int i = 0; i < 100_000; i++) {
+            assertThat(catalog.trashLabels().ofPurge("alice").apply(id)).isNotNull();
+          }
+        };
+
+    Executor ownThread = task -> DaemonThreads.named("purges").newThread(task).start();
+    CompletableFuture<Void> all =
+        CompletableFuture.allOf(
+            Stream.generate(() -> CompletableFuture.runAsync(purges, ownThread))
+                .limit(4)
+                .toArray(CompletableFuture<?>[]::new));
+    while (!all.isDone()) {
+      apply(declaration);
+    }
+
+    assertThat(all).isCompleted();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, 1", "4, 1", "4, 2", "4, 3", "4, 4"})
+  void eachKeptQueueHasOneUntilItIsForgotten(int level, long seed) throws IOException {
+    enableTrash(level);
     Random random = new Random(seed);
     Map<QueueDefinition, Set<BindingDefinition>> expected = new HashMap<>();
     for (int step = 0; step < 400; step++) {
