@@ -7,6 +7,7 @@ import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.frontend.core.routing.Purpose;
 import io.quorate.frontend.message.BasicFormat;
+import io.quorate.frontend.message.PropertyNames;
 import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.frontend.wire.OctetText;
 import io.quorate.message.v1.Delivery;
@@ -21,7 +22,6 @@ import io.quorate.raftqueue.settings.SettingValues;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -94,7 +94,7 @@ public final class Firehose implements AutoCloseable {
                   basic.getBlindKeysList().stream())
               .distinct()
               .toList());
-      headers.put("properties", asTable(BasicFormat.properties(basic)));
+      headers.put("properties", PropertyNames.decode(BasicFormat.properties(basic)));
       headers.put("node", node);
       headers.put("vhost", client.vhost());
       headers.put("connection", client.connection());
@@ -116,27 +116,6 @@ public final class Firehose implements AutoCloseable {
     } catch (ProtocolException | RefusedException | IllegalArgumentException e) {
       return null;
     }
-  }
-
-  private static Map<String, @Nullable Object> asTable(BasicProperties properties) {
-    Map<String, @Nullable Object> table = new LinkedHashMap<>();
-    table.put("content_type", properties.contentType());
-    table.put("content_encoding", properties.contentEncoding());
-    table.put("headers", properties.headers());
-    table.put("delivery_mode", properties.deliveryMode());
-    table.put("priority", properties.priority());
-    table.put("correlation_id", properties.correlationId());
-    table.put("reply_to", properties.replyTo());
-    table.put("expiration", properties.expiration());
-    table.put("message_id", properties.messageId());
-    table.put("timestamp", properties.timestamp());
-    table.put("type", properties.type());
-    table.put("user_id", properties.userId());
-    table.put("app_id", properties.appId());
-    table.put("cluster_id", properties.clusterId());
-
-    table.values().removeIf(Objects::isNull);
-    return table;
   }
 
   @Override
