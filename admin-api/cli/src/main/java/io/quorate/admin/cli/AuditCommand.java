@@ -4,7 +4,6 @@ import io.quorate.admin.v1.DiagnosisServiceGrpc;
 import io.quorate.admin.v1.ListAuditRequest;
 import io.quorate.admin.v1.ListAuditResponse;
 import java.time.Duration;
-import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -61,7 +60,7 @@ final class AuditCommand implements Runnable {
     root.printList(
         reply,
         new Table<>(reply.getLinesList())
-            .left("TIME", line -> Instant.ofEpochSecond(line.getTimeMs() / 1_000).toString())
+            .left("TIME", line -> Durations.moment(line.getTimeMs()))
             .right("NODE", ListAuditResponse.Line::getNode)
             .left(
                 "USER",

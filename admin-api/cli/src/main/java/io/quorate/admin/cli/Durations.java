@@ -3,6 +3,8 @@ package io.quorate.admin.cli;
 import io.quorate.raftqueue.settings.ValueType;
 import io.quorate.raftqueue.settings.ValueTypes;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
@@ -45,5 +47,10 @@ final class Durations implements ITypeConverter<Duration> {
       return seconds / 60 + "m";
     }
     return seconds < 2 * 86_400 ? seconds / 3_600 + "h" : seconds / 86_400 + "d";
+  }
+
+  /** A moment in UTC, to the second. */
+  static String moment(long epochMs) {
+    return Instant.ofEpochMilli(epochMs).truncatedTo(ChronoUnit.SECONDS).toString();
   }
 }

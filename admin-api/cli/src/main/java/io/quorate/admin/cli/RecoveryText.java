@@ -3,8 +3,6 @@ package io.quorate.admin.cli;
 import io.quorate.admin.v1.RecoverResponse;
 import io.quorate.admin.v1.RecoveredGroup;
 import java.io.PrintWriter;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 
 /** Prints the plan of a recovery, and what the operator can do next. */
 final class RecoveryText {
@@ -63,7 +61,6 @@ final class RecoveryText {
             group.getSource(),
             group.getWrittenMs() == 0
                 ? ""
-                : "; it last wrote at "
-                    + Instant.ofEpochMilli(group.getWrittenMs()).truncatedTo(ChronoUnit.SECONDS));
+                : "; it last wrote at " + Durations.moment(group.getWrittenMs()));
   }
 }

@@ -14,8 +14,6 @@ import io.quorate.raftqueue.api.system.TextFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -55,10 +53,7 @@ final class ReportCommand implements Runnable {
             ? file
             : Path.of(
                 "quorate-report-"
-                    + Instant.now()
-                        .truncatedTo(ChronoUnit.SECONDS)
-                        .toString()
-                        .replaceAll("[-:]", "")
+                    + Durations.moment(System.currentTimeMillis()).replaceAll("[-:]", "")
                     + ".zip");
     List<String> gaps = new ArrayList<>();
     try (AdminClient client = root.connect()) {

@@ -7,8 +7,6 @@ import io.quorate.admin.v1.RestoredDefinitions;
 import io.quorate.admin.v1.TrashEntry;
 import io.quorate.admin.v1.UndoOffer;
 import java.io.PrintWriter;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.BiConsumer;
@@ -45,7 +43,7 @@ final class TrashText {
         .right("MESSAGES", TrashEntry::getMessages)
         .left("CAUSE", TrashEntry::getCause)
         .left("BY", TrashText::user)
-        .left("TIME", entry -> time(entry.getTimeMs()))
+        .left("TIME", entry -> Durations.moment(entry.getTimeMs()))
         .left("STATE", TrashText::state);
   }
 
@@ -57,8 +55,9 @@ final class TrashText {
     line.accept("Vhost", vhost(entry));
     line.accept(
         "Cause",
-        "%s by %s at %s".formatted(entry.getCause(), user(entry), time(entry.getTimeMs())));
-    line.accept("Expires", time(entry.getExpiresMs()));
+        "%s by %s at %s"
+            .formatted(entry.getCause(), user(entry), Durations.moment(entry.getTimeMs())));
+    line.accept("Expires", Durations.moment(entry.getExpiresMs()));
     line.accept("State", state(entry));
     line.accept(
         "Messages",
@@ -87,10 +86,6 @@ final class TrashText {
     return !entry.hasUser()
         ? "(broker)"
         : entry.getUser().isEmpty() ? "(operator)" : entry.getUser();
-  }
-
-  private static String time(long millis) {
-    return Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS).toString();
   }
 
   private static String state(TrashEntry entry) {
