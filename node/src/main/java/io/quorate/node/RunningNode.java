@@ -108,7 +108,7 @@ final class RunningNode implements LocalNode {
     return manual;
   }
 
-  /** The start script names the installation, and deploy/debian/build puts the site there. */
+  /** The start script names the installation, and deploy/manual/add-site puts the site there. */
   private static @Nullable Path findManual() {
     String home = System.getenv("QUORATE_HOME");
     Path site = home == null ? null : Path.of(home, "manual", "site");
