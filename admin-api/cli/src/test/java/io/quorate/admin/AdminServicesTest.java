@@ -10,11 +10,13 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.quorate.admin.grpc.AdminServer;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.v1.ClusterServiceGrpc;
+import io.quorate.admin.v1.ExchangeServiceGrpc;
 import io.quorate.admin.v1.GetQueueRequest;
 import io.quorate.admin.v1.GetQueueResponse;
 import io.quorate.admin.v1.GetStatusRequest;
 import io.quorate.admin.v1.GetStatusResponse;
 import io.quorate.admin.v1.Health;
+import io.quorate.admin.v1.ListExchangesRequest;
 import io.quorate.admin.v1.ListQueuesRequest;
 import io.quorate.admin.v1.ListQueuesResponse;
 import io.quorate.admin.v1.ListShardsRequest;
@@ -158,6 +160,12 @@ class AdminServicesTest {
         () -> queues().listQueues(ListQueuesRequest.newBuilder().setVhost("shop").build()),
         Status.Code.NOT_FOUND,
         "virtual host 'shop' does not exist");
+    assertStatus(
+        () ->
+            ExchangeServiceGrpc.newBlockingStub(channel)
+                .listExchanges(ListExchangesRequest.newBuilder().setVhost("shop").build()),
+        Status.Code.NOT_FOUND,
+        "virtual host 'shop' does not exist: expected one of '/'");
     assertStatus(
         () -> queues().getQueue(request("/", "")), Status.Code.INVALID_ARGUMENT, "missing name");
   }

@@ -54,16 +54,14 @@ final class ExchangeServiceImpl extends ExchangeServiceGrpc.ExchangeServiceImplB
   private <T> CompletableFuture<T> read(
       Replies.Call call, String vhost, BiFunction<Catalog, List<String>, T> read) {
     Right.requireVisible(call.user(), vhost);
-    CompletableFuture<List<VhostDefinition>> vhosts =
-        vhost.isEmpty()
-            ? CompletableFuture.completedFuture(services.accounts().vhostsVisibleTo(call.user()))
-            : broker
-                .find(
-                    () -> broker.catalog().vhost(vhost),
-                    () -> Replies.notFound("virtual host '" + vhost + "' does not exist"))
-                .thenApply(List::of);
-    return vhosts.thenApply(
-        found -> read.apply(broker.catalog(), found.stream().map(VhostDefinition::name).toList()));
+    return Replies.requireVhost(broker, call.user(), vhost)
+        .thenApply(
+            known -> read.apply(broker.catalog(), vhost.isEmpty() ? vhosts(call) : List.of(vhost)));
+  }
+
+  private List<String> vhosts(Replies.Call call) {
+    List<VhostDefinition> visible = services.accounts().vhostsVisibleTo(call.user());
+    return visible.stream().map(VhostDefinition::name).toList();
   }
 
   private VhostOperations operations(Replies.Call call, String vhost, boolean isPlan) {

@@ -40,7 +40,6 @@ import io.quorate.raftqueue.api.catalog.QueueMove;
 import io.quorate.raftqueue.api.catalog.QueuePlace;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
-import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.message.DeleteCondition;
 import io.quorate.raftqueue.api.problems.QueueProblem;
@@ -51,13 +50,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 
 /** Lists, shows, purges and deletes queues. */
 final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
-
-  /** Maximum virtual hosts in an error text. */
-  private static final int LISTED_VHOSTS = 10;
 
   private final Replies replies;
   private final Services services;
@@ -78,7 +73,7 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
           Right.requireVisible(call.user(), request.getVhost());
           QueueFilter filter =
               QueueFilter.parse(request.getFilter(), broker.catalog(), services.problems());
-          return requireVhost(request.getVhost())
+          return Replies.requireVhost(broker, call.user(), request.getVhost())
               .thenComposeAsync(known -> list(page, filter, call), services.executor());
         });
   }
@@ -318,7 +313,7 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
 
   private RuntimeException noQueue(UserDefinition user, String vhost, String name) {
     return broker.catalog().vhost(vhost) == null
-        ? noVhost(vhost)
+        ? Replies.noVhost(broker.catalog(), user, vhost)
         : Replies.noQueue(broker.catalog(), user, vhost, name);
   }
 
@@ -420,24 +415,5 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
   private String policy(QueueDefinition queue, boolean operator) {
     PolicyDefinition policy = broker.catalog().policy(queue, operator);
     return policy == null ? "" : policy.name();
-  }
-
-  private CompletableFuture<?> requireVhost(String vhost) {
-    return vhost.isEmpty()
-        ? CompletableFuture.completedFuture(null)
-        : broker.find(() -> broker.catalog().vhost(vhost), () -> noVhost(vhost));
-  }
-
-  private RuntimeException noVhost(String vhost) {
-    List<VhostDefinition> vhosts = broker.catalog().vhosts();
-    String first =
-        vhosts.stream()
-            .limit(LISTED_VHOSTS)
-            .map(known -> "'" + known.name() + "'")
-            .collect(Collectors.joining(", "));
-    int more = vhosts.size() - LISTED_VHOSTS;
-    return Replies.notFound(
-        "virtual host '%s' does not exist: expected one of %s%s"
-            .formatted(vhost, first, more > 0 ? " and " + more + " more" : ""));
   }
 }

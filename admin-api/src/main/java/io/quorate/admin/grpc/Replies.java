@@ -11,12 +11,14 @@ import io.quorate.admin.service.BulkyCalls;
 import io.quorate.admin.service.LoginRefusedException;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Right;
+import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.rights.AnswerPendingException;
 import io.quorate.raftqueue.settings.SettingValues;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -38,6 +40,9 @@ final class Replies {
 
   /** Characters of an error text. Clients of gRPC accept 8 KiB, with up to nine bytes for each. */
   private static final int MAX_TEXT = 800;
+
+  /** Maximum virtual hosts in an error text. */
+  private static final int LISTED_VHOSTS = 10;
 
   private final SettingValues settings;
   private final Semaphore permits;
@@ -237,6 +242,28 @@ final class Replies {
 
   static StatusRuntimeException notFound(String text) {
     return Status.NOT_FOUND.withDescription(text).asRuntimeException();
+  }
+
+  /** Fails if a list is asked for a virtual host that does not exist. An empty name means all. */
+  static CompletableFuture<?> requireVhost(Broker broker, UserDefinition user, String vhost) {
+    return vhost.isEmpty()
+        ? CompletableFuture.completedFuture(null)
+        : broker.find(
+            () -> broker.catalog().vhost(vhost), () -> noVhost(broker.catalog(), user, vhost));
+  }
+
+  /** Names the first virtual hosts that the user may see. */
+  static StatusRuntimeException noVhost(Catalog catalog, UserDefinition user, String vhost) {
+    List<String> known =
+        catalog.vhosts().stream()
+            .filter(other -> Right.canSee(user, other.name()))
+            .map(other -> "'" + other.name() + "'")
+            .toList();
+    int listed = Math.min(known.size(), LISTED_VHOSTS);
+    return notFound(
+        "virtual host '%s' does not exist".formatted(vhost)
+            + (listed > 0 ? ": expected one of " + String.join(", ", known.subList(0, listed)) : "")
+            + (known.size() > listed ? " and " + (known.size() - listed) + " more" : ""));
   }
 
   static StatusRuntimeException noQueue(String vhost, String name) {

@@ -81,7 +81,10 @@ class ManualFilesTest {
 
   private void serve(String prefix, @Nullable Path manual) throws IOException {
     Router router = Router.router(server.vertx());
-    ConsoleFiles.addTo(router, prefix, manual);
+    if (manual != null) {
+      ManualFiles.addTo(router, prefix, manual);
+    }
+    ConsoleFiles.addTo(router, prefix, manual != null);
     port = server.listen("127.0.0.1", 0, null, 10, router);
   }
 

@@ -26,7 +26,7 @@ class ChecklistIT extends ExamplesIT {
 
   @BeforeAll
   static void followTheChecklist(Cluster cluster, @TempDir Path work) throws IOException {
-    ManualIT.shell(ManualIT.block("production", "sh"), cluster, work);
+    ManualIT.shell(Recipe.of("production").block("sh"), cluster, work);
     ManualIT.shell(
         """
         echo secret > password.txt

@@ -5,12 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterExtension.OnSharedCluster;
 import io.quorate.chaos.cluster.Command;
-import io.quorate.chaos.cluster.Repository;
 import io.quorate.chaos.operate.ReservedPort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -92,7 +90,7 @@ class ManualIT {
     String port = String.valueOf(ReservedPort.next());
     UnaryOperator<String> atReceiver = text -> text.replace("8080", port);
     try {
-      shell(atReceiver.apply(block("webhooks", "sh")), cluster);
+      shell(atReceiver.apply(Recipe.of("webhooks").block("sh")), cluster);
       runProgram("webhooks", PythonClient.require("http.server", "python3"), atReceiver);
     } finally {
       shell("quorate bridge delete shipping --yes", cluster);
@@ -130,13 +128,15 @@ class ManualIT {
 
   private void runProgram(String page, PythonClient client, UnaryOperator<String> withAddresses)
       throws IOException {
+    Recipe recipe = Recipe.of(page);
     Path program = directory.resolve("example.py");
-    Files.writeString(program, withAddresses.apply(block(page, "python")));
-    assertThat(client.script(program).runSuccessfully().out()).isEqualTo(block(page, "text"));
+    Files.writeString(program, withAddresses.apply(recipe.block("python")));
+    assertThat(client.script(program).runSuccessfully().out())
+        .isEqualTo(recipe.block("text") + "\n");
   }
 
   private String runCommands(String page, Cluster cluster) throws IOException {
-    return shell(block(page, "sh"), cluster);
+    return shell(Recipe.of(page).block("sh"), cluster);
   }
 
   private String shell(String commands, Cluster cluster) {
@@ -154,16 +154,5 @@ class ManualIT {
                 cluster.admin(1).address()))
         .runSuccessfully()
         .out();
-  }
-
-  static String block(String page, String language) throws IOException {
-    List<String> blocks =
-        Pattern.compile("(?ms)^```" + language + "\n(.*?)^```$")
-            .matcher(Files.readString(Repository.root().resolve("docs/" + page + ".md")))
-            .results()
-            .map(block -> block.group(1))
-            .toList();
-    assertThat(blocks).as("%s blocks of %s", language, page).hasSize(1);
-    return blocks.get(0);
   }
 }

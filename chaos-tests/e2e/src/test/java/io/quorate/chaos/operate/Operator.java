@@ -2,9 +2,9 @@ package io.quorate.chaos.operate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.chaos.client.Recipe;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Machine;
-import io.quorate.chaos.cluster.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,19 +39,9 @@ final class Operator {
 
   /** The commands of the page by section, without comments. */
   static Map<String, List<String>> commands() throws IOException {
-    String page = Files.readString(Repository.root().resolve("docs/operations.md"));
     Map<String, List<String>> commands = new LinkedHashMap<>();
-    for (String section : page.split("\n##+ ")) {
-      String[] parts = section.replaceAll("\\\\\n *", "").split("\n```(?=\n)");
-      List<String> lines =
-          Stream.iterate(1, i -> i < parts.length, i -> i + 2)
-              .flatMap(i -> parts[i].strip().lines())
-              .map(line -> line.replaceFirst(" +#.*", ""))
-              .toList();
-      if (!lines.isEmpty()) {
-        commands.put(section.lines().findFirst().orElseThrow(), lines);
-      }
-    }
+    Recipe.sections("operations").forEach((title, text) -> commands.put(title, text.commands()));
+    commands.values().removeIf(List::isEmpty);
     return commands;
   }
 
