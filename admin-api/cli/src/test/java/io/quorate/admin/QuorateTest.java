@@ -444,6 +444,21 @@ class QuorateTest {
     assertThat(result.code()).isZero();
     assertThat(result.out().lines().skip(1))
         .containsExactly("/      orders      -        -          -      -      1    none");
+    assertThat(result.err())
+        .isEqualTo("quorate: queue 'orders' has no counts: shard 1 has no leader\n");
+    assertThat(cluster.quorateAt(1, "queue", "list", "--output", "json").err()).isEmpty();
+  }
+
+  @Test
+  void queueListNamesASilentLeaderOnce() {
+    cluster.state.declare("/", "returns", 1);
+    cluster.state.freeze(2);
+    Result result = cluster.quorateAt(1, "queue", "list");
+    assertThat(result.code()).isZero();
+    assertThat(result.err())
+        .isEqualTo(
+            "quorate: queue 'orders' has no counts: its leader, node 2, did not reply in time;"
+                + " the same holds for 1 more\n");
   }
 
   @Test

@@ -89,6 +89,10 @@ final class QueueCommand extends CommandGroup {
     requireLimit(limit);
     Queues queues = read(root, vhost.name, match, filter, limit);
     root.print(QueueText.table(queues.list())::print, () -> json(queues));
+    if (!root.isJson()) { // JSON has the reason in each queue
+      spec.commandLine().getOut().flush(); // or the table would follow the notes
+      QueueText.explainDashes(queues.list()).forEach(root::printNote);
+    }
     if (queues.isTruncated()) {
       root.printNote("the list is truncated after " + limit + " queues; raise --limit");
     }

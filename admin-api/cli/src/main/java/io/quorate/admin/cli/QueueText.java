@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -33,6 +34,23 @@ final class QueueText {
 
   private static Function<Queue, Object> stats(Function<QueueStats, Object> cell) {
     return queue -> queue.hasStats() ? cell.apply(queue.getStats()) : "-";
+  }
+
+  /** Returns one note for each reason why queues have no counts in the table. */
+  static List<String> explainDashes(List<Queue> queues) {
+    return queues.stream()
+        .filter(queue -> !queue.hasStats())
+        .collect(Collectors.groupingBy(Queue::getStatsError, TreeMap::new, Collectors.toList()))
+        .values()
+        .stream()
+        .map(QueueText::whyNoCounts)
+        .toList();
+  }
+
+  private static String whyNoCounts(List<Queue> alike) {
+    Queue first = alike.get(0);
+    return "queue '%s' has no counts: %s".formatted(first.getName(), first.getStatsError())
+        + (alike.size() > 1 ? "; the same holds for " + (alike.size() - 1) + " more" : "");
   }
 
   static void print(GetQueueResponse reply, PrintWriter out) {
