@@ -8,6 +8,7 @@ import sys
 import tempfile
 import threading
 import unittest
+import zlib
 from html.parser import HTMLParser
 from pathlib import Path
 from unittest import mock
@@ -15,12 +16,12 @@ from unittest import mock
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 
-from comparison import generator, goals, options, page, paired, ratios, releases, summary, table  # noqa: E402
+from comparison import generator, goals, jetstream, options, page, paired, paired_release, paired_works, ratios, releases, summary, table  # noqa: E402
 from comparison.amqp import frame, short, table as field_table  # noqa: E402
-from comparison.nats import load_arguments  # noqa: E402
 from comparison.perftest import Interval, parse_line, summarize  # noqa: E402
 from comparison.processes import CpuSample, Failure, cpu_sample, spawn  # noqa: E402
-from comparison.workloads import BULK, EVERYDAY, WORKLOADS, Metric  # noqa: E402
+from comparison.quorate import Quorate  # noqa: E402
+from comparison.workloads import EVERYDAY, WORKLOADS, Metric  # noqa: E402
 
 LINE = (
     "id: test-1, time: 3.580s, sent: 1000 msg/s, confirmed: 1194 msg/s, nacked: 0 msg/s, received: 84 msg/s, "
@@ -150,70 +151,123 @@ class Ratios(unittest.TestCase):
 class Paired(unittest.TestCase):
     def results(self, *flags):
         """The machine's speed drifts by a factor of 9, and Quorate's figures are 1 to 5 times those of RabbitMQ."""
-        rounds = [{"rabbitmq": speed, "quorate": speed * times, "control": speed * times * 1.02}
+        parsed = options.parse(["--paired", *flags])
+        factors = {"nats": 2, "nats-forced": 0.5, "before": 3}
+        rounds = [{"rabbitmq": speed, "quorate": speed * times, "control": speed * times * 1.02, **{k: speed * v for k, v in factors.items()}}
                   for speed, times in ((900, 1), (100, 2), (100, 3), (500, 4), (200, 5))]
-        runs = [{"workload": work.name, "ended_s": 1,
-                 "rounds": [{name: dict.fromkeys([*work.goals, "other_cores"], value) for name, value in each.items()} for each in rounds]}
-                for work in paired.WORKS]
-        return {"machine": {"cores": 2, "cpu": "x", "memory_gib": 1}, "options": vars(options.parse(["--paired", *flags])), "runs": runs,
-                "versions": {"rabbitmq": "4.2.4 on Erlang", "quorate": "9.9 on Java 25", "control": "9.9 on Java 25"}}
+        runs = []
+        for work in map(paired_works.named, parsed.only):
+            left_out = {name: "NATS is left out." for name in parsed.brokers if work.name == "stream" and "nats" in name}
+            runs.append({"workload": work.name, "ended_s": 1, "loaded_s": 100, "left_out": left_out, "rounds": [
+                {name: dict.fromkeys([*work.figures, "other_cores"], each[name]) for name in parsed.brokers if name not in left_out} for each in rounds
+            ]})
+        versions = {"rabbitmq": "4.2.4 on Erlang", "nats": "2.15.1 (R3)", "nats-forced": "2.15.1 (R3)", "before": "quorate-0.3.0.tar.gz (SHA)"}
+        return {"machine": {"cores": 2, "cpu": "x", "memory_gib": 1}, "options": vars(parsed), "runs": runs,
+                "versions": {name: versions.get(name, "9.9 on Java 25") for name in parsed.brokers}}
 
-    def test_ratios_are_taken_within_a_round(self):
-        text = ratios.all_figures("9.9", self.results())
-        self.assertIn("| messages of 64 KiB | messages per second | 200 | 900 | 3.00 (2.00–4.00) | 0.98 (0.98–0.98) |", text)
-        self.assertIn("| idle, 120 s after load | CPU time per second, ms | 200 | 900 | 0.33 (0.25–0.50) | 1.02 (1.02–1.02) |", text)
-        self.assertIn("| 3.00 (2.00–4.00) |\n", ratios.headlines("9.9", self.results()))
-        command = text.split("```")[1].split()[1:]
-        self.assertEqual(options.parse(command), options.parse(["--paired"]))
+    def scale(self, results, workload, name, key, factor):
+        for each in next(run for run in results["runs"] if run["workload"] == workload)["rounds"]:
+            each[name][key] *= factor
 
-    def test_released_figures_say_how_much_each_broker_was_disturbed(self):
+    def test_ratios_are_taken_within_a_round_for_each_peer(self):
+        text = paired_release.all_figures("9.9", [self.results()])
+        self.assertIn("| Quorate 9.9 | RabbitMQ 4.2.4 | NATS 2.15.1, default | NATS 2.15.1, forced | Control |", text)
+        self.assertIn("| messages of 64 KiB | messages per second | 100 | 900 | 200: × 3.00 (2.00–4.00) | 400: × 1.50 (1.00–2.00) "
+                      "| 100: × 6.00 (4.00–8.00) | 0.98 (0.98–0.98) |", text)
+        self.assertIn("| CPU time per second, ms | 100 | 900 | 200: × 0.33 (0.25–0.50) |", text)
+        self.assertIn("| drained, messages per second | 100 | 900 | 200: × 3.00 (2.00–4.00) |", text)
+
+    def test_the_manual_has_the_command_of_each_run(self):
+        for flags in ("", "--brokers rabbitmq --no-control --only large", f"--before {__file__} --only backlog --backlog 5",
+                      f"--before {__file__} --control --brokers nats"):
+            text = paired_release.all_figures("9.9", [self.results(), self.results(*flags.split())])
+            command = text.split("```")[3].replace("quorate-0.3.0.tar.gz", __file__).split()[1:]
+            found, given = vars(options.parse(command)), vars(options.parse(["--paired", *flags.split()]))
+            for name in ("brokers", "only", "before", "backlog", "rounds", "broker_warm_up"):
+                self.assertEqual(found[name], given[name], flags)
+
+    def test_released_figures_have_the_warm_up_the_promises_and_the_disturbance(self):
+        for render in (paired_release.all_figures, paired_release.headlines):
+            text = render("9.9", [self.results()])
+            for part in ("a warm-up of 100 s", "Quorate: 900; RabbitMQ: 200; NATS JetStream: 400", *paired_release.PROMISES.values()):
+                self.assertIn(part, text)
+            self.assertNotIn("NATS", render("9.9", [self.results("--brokers", "rabbitmq")]))
+
+    def test_a_peer_is_left_out_visibly(self):
         results = self.results()
-        for each in results["runs"][-1]["rounds"]:
-            for figures in each.values():
-                del figures["other_cores"]
-        for render in (ratios.all_figures, ratios.headlines):
-            self.assertIn("200 cores in RabbitMQ's turns and 900 in Quorate's", render("9.9", results))
+        text = paired_release.all_figures("9.9", [results])
+        self.assertRegex(text, r"stream protocol \| messages per second .* \| – \| – \|")
+        self.assertEqual((text.count("NATS is left out."), ratios.render(results).count("NATS is left out.")), (1, 1))
 
     def test_a_missed_goal_and_an_uneven_control_are_marked(self):
         results = self.results()
         self.assertNotIn("UNEVEN", ratios.render(results))
-        for each in results["runs"][1]["rounds"]:
-            each["control"]["rate"] *= 1.05
-        self.assertRegex(ratios.render(results), "goal 6 MISSED .* UNEVEN")
-        self.assertIn("in 18 of the 19 rows", ratios.all_figures("9.9", results))
+        self.scale(results, "one-queue", "control", "rate", 1.05)
+        self.assertRegex(ratios.render(results), "goal 6.5 MISSED .* UNEVEN")
+        self.assertRegex(ratios.render(results), "nats 400: [^|]*goal 1.3 met . nats-forced 100: [^|]*goal 3 met")
+        self.assertIn("in 29 of the 30 rows", paired_release.all_figures("9.9", [results]))
 
-    def test_the_headlines_have_no_figure_with_an_uneven_control(self):
+    def test_the_goal_of_the_backlog_is_for_one_release(self):
+        results = self.results("--before", __file__, "--only", "backlog")
+        self.assertIn("goal 2.7 MISSED", ratios.render(results))
+        results["versions"]["before"] = "another.tar.gz"
+        self.assertNotIn("goal", ratios.render(results))
+
+    def test_the_headlines_are_the_best_and_the_worst_against_the_strongest_peer(self):
         results = self.results()
-        self.assertIn("| 200 unconfirmed messages |", ratios.headlines("9.9", results))
-        self.assertNotIn("left out", ratios.headlines("9.9", results))
-        for each in results["runs"][1]["rounds"]:
-            each["control"]["rate"] *= 1.05
-        text = ratios.headlines("9.9", results)
-        self.assertNotIn("| 200 unconfirmed messages |", text)
-        self.assertIn("did not hold: *200 unconfirmed messages* (messages per second).", text)
+        self.scale(results, "fanout", "quorate", "rate", 50)
+        self.scale(results, "mqtt", "rabbitmq", "rate", 0.001)
+        self.scale(results, "mqtt", "nats", "rate", 100)
+        self.scale(results, "mqtt", "nats", paired_works.CPU, 0.02)
+        lines = [line for line in paired_release.headlines("9.9", [results]).splitlines() if line.startswith("| ")]
+        self.assertEqual(len(lines), 11)
+        self.assertRegex(lines[2], r"^\| fan-out.* † \| messages per second")
+        self.assertEqual([line for line in lines if "MQTT" in line or "†" in line], [lines[2], lines[-1]])
 
-    def test_only_a_whole_run_with_defaults_is_released(self):
+    def test_only_whole_runs_with_defaults_are_released(self):
         failed = self.results()
-        failed["runs"][-1] = {"workload": "after-load", "error": "no luck"}
+        failed["runs"][-1] = {"workload": "backlog", "error": "no luck"}
         self.assertIn("no luck", ratios.render(failed))
-        for results in (failed, self.results("--quick"), self.results("--java-options=-Xint")):
+        rest, other_build = self.results("--only", "backlog"), self.results("--only", "backlog")
+        other_build["versions"]["quorate"] = "9.8"
+        self.assertIn("| a backlog of 1,000,000 messages", paired_release.all_figures("9.9", [failed, rest]))
+        for runs in ([failed], [failed, other_build], [self.results("--quick")], [self.results("--java-options=-Xint")]):
             with self.assertRaisesRegex(Failure, "no figures for a release"):
-                ratios.all_figures("9.9", results)
+                paired_release.all_figures("9.9", runs)
+
+    def test_further_protocols_are_served_only_for_their_workloads(self):
+        for flags, protocols in (("--paired", ["mqtt", "stream"]), ("--paired --only fanout,backlog", []), ("--paired --only mqtt", ["mqtt"]),
+                                 ("--only streams", ["stream"])):
+            self.assertEqual(options.parse(flags.split()).further_protocols, protocols)
+        self.assertFalse(options.parse(["--paired"]).has_java_client)
+
+    def test_a_backlog_is_filled_in_parts_and_must_come_out_whole(self):
+        broker = mock.Mock(nodes=3, port=int, numbers=lambda: (1, 2, 3), leader_of_new=lambda _: 1, pids=list, resident=lambda: {"rss_mib": 7})
+        turns = paired.Turns([broker], Path(), options.parse(["--paired", "--backlog", "10"]))
+        counts, sample = {"seconds": 2, "client_s": 0, "confirmed": 3, "received": 10}, CpuSample(0, 0, 0, 0)
+        with mock.patch.object(generator, "run", return_value=(counts, sample, sample)) as run, mock.patch("os.sync"), mock.patch("time.sleep"):
+            last = turns.measure(paired_works.named("backlog"))["rounds"][-1][broker.name]
+            self.assertEqual([" ".join(call.args[1][-2:]) for call in run.call_args_list], ["-C 2", "-C 2", "-C 3", "-C 3", "-D 10"])
+            self.assertEqual((last["rss_mib"], last["fill_rate"], last["drain_rate"]), (7, 1.5, 5))
+            counts["received"] = 9
+            with self.assertRaisesRegex(Failure, "expected 10 received messages, got 9"):
+                turns.measure(paired_works.named("backlog"))
 
     def test_six_rounds_have_every_order(self):
         self.assertEqual(len({tuple(paired.order("abc", number)) for number in range(6)}), 6)
 
     def test_the_clusters_follow_from_the_options(self):
-        for flags, names in (("", "rabbitmq control quorate"), ("--brokers quorate", "control quorate"), ("--no-control", "rabbitmq quorate"),
+        for flags, names in (("", "rabbitmq nats nats-forced control quorate"), ("--brokers quorate", "control quorate"),
+                             ("--no-control --brokers nats-forced", "nats-forced quorate"),
                              ("--java-options=-Xint", "before quorate"),
                              ("--key-cost --control --brokers rabbitmq", "rabbitmq before control quorate")):
             self.assertEqual(options.parse(["--paired", *flags.split()]).brokers, names.split())
 
     def ports_of_turn(self, leaders):
         broker = mock.Mock(nodes=3, port=int, numbers=lambda: (1, 2, 3), leader_of_new=mock.Mock(side_effect=leaders))
-        with mock.patch.object(paired, "generator") as load, mock.patch.object(paired, "amqp"), mock.patch("os.sync"):
+        with mock.patch.object(paired, "generator") as load, mock.patch("os.sync"):
             load.summarize.return_value = {}
-            paired.Turns([], Path(), options.parse(["--paired"])).turn(broker, paired.ELSEWHERE)
+            paired.Turns([], Path(), options.parse(["--paired"])).turn(broker, paired_works.ELSEWHERE)
         return [call.args[1][0] for call in load.run.call_args_list]
 
     def test_a_turn_is_repeated_if_the_leader_came_to_the_client(self):
@@ -231,7 +285,7 @@ class Options(unittest.TestCase):
         self.assertEqual((parsed.brokers, parsed.has_java_client, parsed.first_load), (["rabbitmq", "quorate"], False, 10))
 
     def test_a_java_client_gets_a_longer_warm_up(self):
-        for arguments in (["--only", "fanout"], ["--only", "all"], ["--brokers", "nats"], ["--encrypted"]):
+        for arguments in (["--only", "fanout"], ["--only", "all"], ["--encrypted"]):
             self.assertEqual(options.parse(arguments).warm_up, 5, arguments)
 
     def test_the_cost_of_the_key_is_measured_with_the_generator(self):
@@ -349,13 +403,15 @@ class Generator(unittest.TestCase):
             threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
             self.addCleanup(server.server_close)
             self.addCleanup(server.shutdown)
-        return mock.Mock(nodes=3, port=ports.get, numbers=ports.keys, leader_of_new=lambda _: 1, queue_arguments=dict, pids=lambda: [os.getpid()])
+        broker = Quorate(Path(), 3, 0)
+        broker.port, broker.leader_of_new, broker.pids, broker.check_alive = ports.get, lambda _: 1, lambda: [os.getpid()], lambda: None
+        return broker
 
     def test_the_application_has_clients_and_queues_on_all_nodes(self):
         seen = {}
         with mock.patch("os.sync"):
-            paired.Turns([self.relay_cluster(seen)], self.program, options.parse(["--paired", "--quick"])).measure(paired.APPLICATION)
-        places = [[seen[queue, action] for action in ("declare", "publish", "consume")] for queue in paired.APPLICATION.queue_names()]
+            paired.Turns([self.relay_cluster(seen)], self.program, options.parse(["--paired", "--quick"])).measure(paired_works.APPLICATION)
+        places = [[seen[queue, action] for action in ("declare", "publish", "consume")] for queue in paired_works.APPLICATION.queue_names()]
         self.assertEqual(len({(publisher, consumer) for _, publisher, consumer in places}), 9)
         self.assertEqual([sum(place[0] == place[client] for place in places) for client in (1, 2)], [21, 20])
 
@@ -364,6 +420,85 @@ class Generator(unittest.TestCase):
         parsed.broker_warm_up = 1e-6
         paired.Turns([self.relay_cluster(seen)], self.program, parsed).warm_up()
         self.assertEqual((seen["one-by-one", "consume"], seen["other-node", "consume"]), (1, 2))
+
+    def test_a_publisher_can_connect_for_each_message(self):
+        counts, _, _ = generator.run(self.program, ["-p", self.relay_cluster({}).port(1), "-u", "q", "-z", 20, "-n", "-C", 3], [])
+        self.assertEqual((counts["confirmed"], counts["received"]), (3, 3))
+
+    def converse(self, arguments, serve):
+        """Runs the generator against a function that serves its only connection."""
+        def accept(listener):
+            with listener, listener.accept()[0] as client, client.makefile("rb") as stream:
+                serve(stream, client.sendall)
+
+        listener = socket.create_server(("127.0.0.1", 0))
+        port = listener.getsockname()[1]
+        server = threading.Thread(target=accept, args=(listener,), daemon=True)
+        server.start()
+        try:
+            return generator.run(self.program, f"-p {port} -u q -z 20 {arguments}".split(), [])[0]
+        finally:
+            server.join(30)
+
+    def nats(self, arguments, answer):
+        """Returns the counts, and the subject and body of each PUB. A subscription gets two messages."""
+        seen = []
+
+        def serve(stream, send):
+            for line in stream:
+                verb, *words = line.split()
+                if verb == b"PING":
+                    send(b"PING\r\nPONG\r\n")
+                elif verb == b"SUB" and words[0] == b"deliver.q":
+                    send(b"".join(b"MSG q q ack.%d 10\r\n\r\n12345678\r\n" % number for number in (1, 2)))
+                elif verb == b"PUB":
+                    seen.append((words[0], stream.read(int(words[-1]) + 2)[:-2]))
+                    if len(words) == 3:
+                        send(b"MSG %s 1 %d\r\n%s\r\n" % (words[1], len(answer), answer))
+
+        return self.converse(f"-P nats -d {arguments}", serve), seen
+
+    def test_nats_gets_bodies_that_do_not_compress(self):
+        counts, seen = self.nats("-y 0 -C 20", b'{"seq":1}')
+        self.assertEqual((counts["confirmed"], len(seen)), (20, 20))
+        self.assertGreater(len(zlib.compress(b"".join(body for _, body in seen))), 20 * 1000)
+
+    def test_nats_gets_an_ack_for_each_delivery(self):
+        counts, seen = self.nats("-x 0 -D 2", b"")
+        self.assertEqual((counts["received"], seen), (2, [(b"ack.1", b""), (b"ack.2", b"")]))
+
+    def test_a_refusal_of_nats_is_no_confirm(self):
+        with self.assertRaisesRegex(Failure, "refused a message.*full"):
+            self.nats("-y 0 -C 1", b'{"error":"full"}')
+
+    def test_the_identifiers_of_mqtt_wrap_around(self):
+        def serve(stream, send):
+            while head := stream.read(2):
+                rest = stream.read(head[1])
+                send(b"\x20\x02\0\0" if head[0] == 0x10 else b"\x40\x02" + rest[3:5])
+
+        self.assertEqual(self.converse("-P mqtt -y 0 -s 8 -C 33000", serve)["confirmed"], 33000)
+
+    def test_the_records_of_a_stream_go_in_batches(self):
+        batches = []
+
+        def serve(stream, send):
+            def answer(key, rest):
+                send(struct.pack(">IHH", 4 + len(rest), key, 1) + rest)
+
+            while head := stream.read(4):
+                command = stream.read(int.from_bytes(head, "big"))
+                key = int.from_bytes(command[:2], "big")
+                if key == 0x02:
+                    batches.append(int.from_bytes(command[5:9], "big"))
+                    answer(0x03, command[4:9] + b"".join(command[at:at + 8] for at in range(9, len(command), 28)))
+                elif key < 0x8000:
+                    answer(0x8000 | key, command[4:8] + b"\0\1")
+                if key == 0x13:
+                    answer(0x14, bytes(8))
+
+        self.assertEqual(self.converse("-P stream -y 0 -s 8 -c 1000 -C 250", serve)["confirmed"], 250)
+        self.assertEqual(batches, [100, 100, 50])
 
     def test_a_refusal_is_an_error(self):
         refusals = {
@@ -392,10 +527,25 @@ class Formats(unittest.TestCase):
     def test_amqp_frame(self):
         self.assertEqual(frame(1, 2, b"ab"), b"\x01\x00\x02\x00\x00\x00\x02ab\xce")
         self.assertEqual(field_table({"a": "b"}), b"\x00\x00\x00\x08\x01aS\x00\x00\x00\x01b")
+        self.assertEqual(field_table({"a": 2}), b"\x00\x00\x00\x0b\x01al" + bytes(7) + b"\x02")
 
-    def test_nats_does_the_same_work(self):
-        self.assertEqual(load_arguments(BULK, "u", "s", 3), ["u", "s", "1024", "200", "200", "0", 3])
-        self.assertEqual(load_arguments("-x 1 -y 0 -s 12 -c 7", "u", "s", 3), ["u", "s", "12", "7", "0", "0", 3])
+
+class JetStream(unittest.TestCase):
+    def requests(self, action, *answers):
+        with mock.patch.object(jetstream.JetStream, "_ask", side_effect=answers) as ask, mock.patch("time.sleep"):
+            action(jetstream.JetStream(0))
+        return [call.args[0] for call in ask.call_args_list]
+
+    def test_a_leader_is_moved_through_an_election(self):
+        elsewhere, unavailable, here = {"cluster": {"leader": "n2"}}, {"error": {"code": 503}}, {"cluster": {"leader": "n1"}}
+        asked = self.requests(lambda api: api.move_leader("STREAM", "q", "n1"), elsewhere, {}, unavailable, {"cluster": {}}, here)
+        self.assertEqual(asked, ["STREAM.INFO.q", "STREAM.LEADER.STEPDOWN.q", *["STREAM.INFO.q"] * 3])
+
+    def test_only_a_deletion_accepts_a_missing_stream(self):
+        missing = {"error": {"code": 404, "description": "stream not found"}}
+        self.requests(lambda api: api.delete_stream("q"), missing)
+        with self.assertRaisesRegex(Failure, "stream not found"):
+            self.requests(lambda api: api.create_consumer("q", "q", 1), missing)
 
 
 if __name__ == "__main__":

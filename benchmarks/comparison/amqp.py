@@ -28,8 +28,12 @@ def long(data):
 
 
 def table(entries):
-    """A field table of strings."""
-    return long(b"".join(short(key) + b"S" + long(value.encode()) for key, value in entries.items()))
+    """A field table of strings and integers."""
+    return long(b"".join(short(key) + _field(value) for key, value in entries.items()))
+
+
+def _field(value):
+    return b"l" + struct.pack(">q", value) if isinstance(value, int) else b"S" + long(value.encode())
 
 
 class Connection:

@@ -4,9 +4,14 @@ import signal
 import socket
 import time
 from abc import ABC, abstractmethod
+from collections.abc import Collection, Sequence
 
 from . import amqp
 from .processes import Failure, is_alive, rss_bytes
+
+PREFETCH = 200
+# A stream drops its oldest messages beyond this size, so that a long run does not fill the disk.
+STREAM_BYTES = 10**9
 
 
 def is_taken(port):
@@ -38,6 +43,12 @@ class Broker(ABC):
     compiles_hot_code = False
     # Whether a queue can get another leader without a failure.
     moves_leaders = False
+    # The load generator's protocol for queues.
+    protocol = "amqp"
+    # A sentence that says why the broker cannot take load by the stream protocol, if it cannot.
+    lacks_streams = ""
+    # The protocols of the chosen workloads, from "mqtt" and "stream". A peer serves them only on demand, because they cost it memory.
+    further_protocols: Collection[str] = ()
 
     def __init__(self, directory, nodes, port_offset):
         self.directory = directory
@@ -80,6 +91,34 @@ class Broker(ABC):
     def stream_port(self, node):
         """The port for clients of the stream protocol."""
         return self.port(node)
+
+    def mqtt_port(self, node):
+        return self.port(node)
+
+    def declare_queues(self, names: Sequence[str], node: int, prefetch: int = PREFETCH) -> None:
+        """Declares them through that node. The prefetch is for a broker that keeps it with the queue."""
+        with amqp.Connection(self.port(node)) as connection:
+            for name in names:
+                connection.declare_queue(name, self.queue_arguments())
+
+    def declare_fan_out(self, exchange: str, queues: Sequence[str]) -> None:
+        self.declare_queues(queues, 1)
+        with amqp.Connection(self.port(1)) as connection:
+            connection.declare_exchange(exchange, "fanout")
+            for queue in queues:
+                connection.bind(queue, exchange, "")
+
+    def declare_stream(self, name: str) -> None:
+        with amqp.Connection(self.port(1)) as connection:
+            connection.declare_queue(name, {"x-queue-type": "stream", "x-max-length-bytes": STREAM_BYTES})
+
+    def delete(self, queues: Sequence[str], exchanges: Sequence[str] = ()) -> None:
+        """Those that are missing are no error."""
+        with amqp.Connection(self.port(1)) as connection:
+            for name in queues:
+                connection.delete_queue(name)
+            for name in exchanges:
+                connection.delete_exchange(name)
 
     def leader_of_new(self, queue):
         """The leader of a queue that was just declared through node 1."""

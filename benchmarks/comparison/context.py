@@ -1,6 +1,6 @@
 """The access of a workload to one broker in one round."""
 from . import amqp
-from .nats import LOAD, load_arguments
+from .processes import Failure
 
 
 class Context:
@@ -34,10 +34,6 @@ class Context:
         self.commands.append(" ".join(["PerfTest", *(str(word) for word in arguments)]))
         return self._perf_test.run(arguments, self.broker.pids(), log, limit_s)
 
-    def nats_load(self, name, arguments, stream, seconds):
-        """Runs NatsLoad with the equivalent of PerfTest's arguments."""
-        return self.java_load(name, LOAD, load_arguments(arguments, self.uris(True), stream, seconds), seconds + 60)
-
     def java_load(self, name, source, words, limit_s):
         """Runs a source file that prints lines as PerfTest does."""
         log = self.logs / f"{name}-{self.broker.name}-{self.round_number}.log"
@@ -47,10 +43,6 @@ class Context:
     def delete(self, queues, exchanges):
         """Ignores missing queues and exchanges, because a failed run can have none."""
         try:
-            with amqp.Connection(self.broker.port(1)) as connection:
-                for name in queues:
-                    connection.delete_queue(name)
-                for name in exchanges:
-                    connection.delete_exchange(name)
-        except (OSError, amqp.AmqpError) as failure:
+            self.broker.delete(queues, exchanges)
+        except (OSError, amqp.AmqpError, Failure) as failure:
             print(f"    could not delete {', '.join((queues + exchanges)[:3])}: {failure}", flush=True)

@@ -1,11 +1,14 @@
 """Measures a cluster from its start to its rest: the start, loads from the generator, and the idle time after them."""
 from __future__ import annotations
 
+import re
 import statistics
 import time
 from collections.abc import Sequence
 
-from . import amqp, generator
+from . import generator
+from .amqp import AmqpError
+from .brokers import PREFETCH
 from .context import Context
 from .processes import Failure, cpu_sample
 
@@ -31,7 +34,7 @@ def load(context: Context, name: str, arguments: str, warm_up_s: float, window_s
     """Loads a new queue through the node that leads it."""
     broker, queue = context.broker, context.queue_prefix(name)
     try:
-        _declare(context, queue)
+        _declare(context, queue, arguments)
         node = broker.leader_of_new(queue)
         return {**_generate(context, node, queue, arguments, warm_up_s, window_s), **broker.resident(), "node": node}
     finally:
@@ -45,8 +48,9 @@ def warm_up(context: Context, loads: Sequence[str], seconds: float) -> None:
     for number, arguments in enumerate(loads):
         queue = context.queue_prefix(f"warm-up-{number}")
         try:
+            _declare(context, queue, arguments)
             _generate(context, 1, queue, arguments, 0, seconds / len(loads))
-        except Failure as failure:
+        except (Failure, AmqpError) as failure:
             print(f"  warm-up with {arguments}: {failure}", flush=True)
         finally:
             context.delete([queue], [])
@@ -72,13 +76,13 @@ def after_load(context: Context) -> dict[str, float]:
         context.delete([queue], [])
 
 
-def _declare(context: Context, queue: str) -> None:
-    with amqp.Connection(context.broker.port(1)) as connection:
-        connection.declare_queue(queue, context.broker.queue_arguments())
+def _declare(context: Context, queue: str, arguments: str = "") -> None:
+    prefetch = re.search(r"-q (\d+)", arguments)
+    context.broker.declare_queues([queue], 1, int(prefetch[1]) if prefetch else PREFETCH)
 
 
 def _generate(context: Context, node: int, queue: str, arguments: str, warm_up_s: float, window_s: float) -> dict[str, float]:
-    words = ["-p", str(context.broker.port(node)), "-u", queue, "-w", f"{warm_up_s:g}", "-z", f"{window_s:g}", *arguments.split()]
+    words = f"-P {context.broker.protocol} -p {context.broker.port(node)} -u {queue} -w {warm_up_s:g} -z {window_s:g} {arguments}".split()
     context.commands.append(" ".join(["load", *words]))
     counts, before, after = generator.run(context.generator, words, context.broker.pids())
     return generator.summarize(counts, before, after, has_consumer="-y 0" not in arguments)

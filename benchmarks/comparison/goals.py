@@ -43,6 +43,8 @@ LOADS = {
 }
 FIGURES = {
     "rate": "messages per second",
+    "fill_rate": "filled, messages per second",
+    "drain_rate": "drained, messages per second",
     "cpu_us_per_message": "CPU time per message, µs",
     "confirm_p50_us": "confirm latency, median, µs",
     "confirm_p99_us": "confirm latency, 99th percentile, µs",

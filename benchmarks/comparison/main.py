@@ -10,10 +10,11 @@ import time
 from contextlib import ExitStack
 from pathlib import Path
 
-from . import everyday, generator, goals, machine, page, paired, perftest, ratios, releases, streams, summary, table
+from . import everyday, generator, goals, machine, page, paired, paired_release, paired_works, perftest, ratios, releases, streams, summary, table
 from .amqp import AmqpError
+from .brokers import Broker
 from .context import Context
-from .nats import Nats
+from .nats import ForcedNats, Nats
 from .options import parse
 from .perftest import BENCHMARKS, PerfTest
 from .processes import Failure, run_program
@@ -21,7 +22,9 @@ from .quorate import EncryptedQuorate, Quorate
 from .rabbitmq import RabbitMq
 from .workloads import BALANCED, BULK, COLD, EVERYDAY, GENERATOR, STREAM_LOADS, WORKLOADS, LoadWork
 
-KINDS = {"rabbitmq": RabbitMq, "earlier": Quorate, "before": Quorate, "quorate": Quorate, "control": Quorate, "nats": Nats}
+KINDS = {
+    "rabbitmq": RabbitMq, "earlier": Quorate, "before": Quorate, "quorate": Quorate, "control": Quorate, "nats": Nats, "nats-forced": ForcedNats,
+}
 # Added to the ports of clusters that run beside Quorate in a paired run.
 PAIRED_OFFSETS = {"before": 400, "control": 800}
 ERRORS = (Failure, AmqpError, OSError, subprocess.SubprocessError)
@@ -33,8 +36,8 @@ def main(arguments):
 
 def _run_options(options):
     if options.list and options.paired:
-        for work in paired.WORKS:
-            print(f"{work.name:20} {work.title.format(rest=options.rest)}")
+        for work in paired_works.WORKS:
+            print(f"{work.name:20} {work.title.format_map(vars(options))}")
         return 0
     if options.list:
         for work in WORKLOADS:
@@ -42,7 +45,8 @@ def _run_options(options):
         print("* runs by default")
         return 0
     if options.report:
-        report(json.loads(options.report.read_text(encoding="utf-8")), options.report.parent, options.release)
+        results, *further = (json.loads(file.read_text(encoding="utf-8")) for file in options.report)
+        report(results, options.report[0].parent, options.release, further)
         return 0
     return compare(options)
 
@@ -119,21 +123,21 @@ def _run_paired(names, options, program, data, output, results):
             print(f"Started {broker.name} after {time.monotonic() - started_s:.0f} s, processes {broker.pids()}: "
                   f"{results['versions'][broker.name]}", flush=True)
         turns, is_warm = paired.Turns(brokers, program, options), False
-        for work in (work for work in paired.WORKS if work.name in options.only):
+        for work in (work for work in paired_works.WORKS if work.name in options.only):
             run = {"workload": work.name}
             try:
-                if not is_warm and work.name != paired.FIRST_MINUTE:
+                if not is_warm and work.name != paired_works.FIRST_MINUTE:
                     turns.warm_up()
                     is_warm = True
                     print(f"The warm-up ended after {time.monotonic() - started_s:.0f} s.", flush=True)
-                run["rounds"] = turns.measure(work)
+                run.update(turns.measure(work))
             except ERRORS as failure:
                 run["error"] = str(failure)
             run["ended_s"] = round(time.monotonic() - started_s)
             results["runs"].append(run)
             _save(results, output)
             print(ratios.render_run(results, run), flush=True)
-            if not is_warm and work.name != paired.FIRST_MINUTE:
+            if not is_warm and work.name != paired_works.FIRST_MINUTE:
                 raise Failure("the warm-up failed")
 
 
@@ -141,7 +145,9 @@ def _installed(options):
     """The brokers to measure. A missing broker is an error if the user named it, otherwise it is skipped with a message."""
     if "rabbitmq" in options.brokers:
         RabbitMq.locate(options.rabbitmq)
-        RabbitMq.has_streams = options.has_streams
+    if any(issubclass(KINDS[name], Nats) for name in options.brokers):
+        Nats.locate(options.nats)
+    Broker.further_protocols = options.further_protocols
     chosen = []
     for name in options.brokers:
         missing = KINDS[name].missing()
@@ -202,7 +208,7 @@ def _suite(name, nodes, number, options, program, perf_test, data, logs, results
     try:
         broker.start()
         results["versions"].setdefault(name, broker.version())
-        context = Context(broker, None if name == "nats" else program, perf_test, options, logs, number)
+        context = Context(broker, program, perf_test, options, logs, number)
         warm_ups = _warm_ups(works, context, options)
         for work in works:
             if work.name in warm_ups:
@@ -246,9 +252,6 @@ def _warm_ups(works, context, options):
 def _warm_up_with_java_client(context, options):
     """Loads every broker for the same time, because runtimes that compile code are slower in the first minute."""
     queue = "warm-up"
-    if context.broker.name == "nats":
-        context.nats_load("warm-up", BULK, queue, options.broker_warm_up)
-        return
     kind = ["-qq"] if context.broker.nodes > 1 else []
     placement = BALANCED if context.broker.nodes > 1 else ""  # RabbitMQ's classic queues refuse it
     shared = ["-H", context.uris(True), *kind, "-ad", "false", "-f", "persistent", "-i", 1, "-z", options.broker_warm_up // 2]
@@ -301,14 +304,17 @@ def _write_reports(results, output):
     return markdown
 
 
-def report(results, output, release=None):
+def report(results, output, release=None, further=()):
     """Prints the tables and writes them beside the JSON. The figures of a release go into the manual."""
+    if further and not all(each["options"].get("paired") for each in (results, *further)):
+        raise Failure("--report takes several files only of paired runs")
     if results["options"].get("paired"):
         text = ratios.render(results)
         (output / "report.txt").write_text(text, encoding="utf-8")
         print(f"\n{text}\n{output}/report.txt, results.json")
         if release:
-            releases.write(ratios.all_figures(release, results), ratios.headlines(release, results))
+            runs = [results, *further]
+            releases.write(paired_release.all_figures(release, runs), paired_release.headlines(release, runs))
         return
     markdown = _write_reports(results, output)
     print((output / "report.txt").read_text(encoding="utf-8"))

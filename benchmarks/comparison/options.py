@@ -3,36 +3,37 @@ import argparse
 import os
 from pathlib import Path
 
-from . import paired
+from . import paired_works
 from .processes import Failure
+from .summary import PEERS
 from .workloads import EVERYDAY, GENERATOR_ONLY, PERF_TEST, STREAM_LOADS, STREAMS, WORKLOADS
 
-BROKERS = ("rabbitmq", "quorate", "nats")
+BROKERS = ("rabbitmq", "quorate", "nats", "nats-forced")
 
 
 def parse(arguments):
     parser = argparse.ArgumentParser(
         prog="benchmarks/compare",
-        description="Compares Quorate with RabbitMQ (quorum queues) on this machine, with the same load. Where two defaults are "
-        "given, the second is for runs with a Java client: PerfTest or that of NATS.",
+        description="Compares Quorate with RabbitMQ (quorum queues) and NATS JetStream on this machine, with the same load. Where two "
+        "defaults are given, the second is for runs with a Java client.",
         epilog="docs/benchmarks.md has the results, and docs/contributing/benchmarking.md the method.",
     )
     add = parser.add_argument
     add("--paired", action="store_true", help="keep all clusters up and let them take short turns, which shows smaller differences; it has "
-        "its own --list, and the defaults --rounds 12 --window 1 --warm-up 0.2 --broker-warm-up 60 --rest 120")
+        "its own --list, and the defaults --rounds 12 --window 1 --warm-up 0.2 --broker-warm-up 100 --rest 120 --backlog 1000000")
     add("--control", action=argparse.BooleanOptionalAction,
         help="with --paired: also run a second cluster of the same build; default: unless Quorate is compared with a variant of itself")
     add("--java-options", metavar="OPTIONS", help="compare Quorate with and without these options of the JVM; write --java-options='-X...'")
     add("--list", action="store_true", help="list the workloads")
     add("--only", metavar="NAME,...", help="run these workloads, 'streams' or 'all'; default: the everyday workloads, which --list marks")
-    add("--brokers", metavar="NAME,...", help=f"from {', '.join(BROKERS)}; default: rabbitmq,quorate")
+    add("--brokers", metavar="NAME,...", help=f"from {', '.join(BROKERS)}; default: rabbitmq,quorate, and all with --paired")
     add("--quick", action="store_true", help="one round with short windows and small counts, for a quick check")
     add("--rounds", type=_positive, metavar="N", help="number of rounds, in which the brokers alternate; default 3")
     add("--window", type=_positive, metavar="SECONDS", help="time measured per workload; default 5 or 15")
     add("--warm-up", type=_seconds, metavar="SECONDS", help="before each window; default 1 or 5")
     add("--broker-warm-up", type=_positive, metavar="SECONDS", help="load after each start of a broker; default 30 or 90")
-    add("--rest", type=_positive, metavar="SECONDS", help="idle time of the workload after-load; default 60")
-    add("--backlog", type=_positive, metavar="N", help="messages of the workload drain; default 400000")
+    add("--rest", type=_positive, metavar="SECONDS", help="idle time of the workload after-load, and of the paired backlog; default 60")
+    add("--backlog", type=_positive, metavar="N", help="messages of the workloads drain and backlog; default 400000")
     add("--stream-mib", type=_positive, metavar="MIB", help="size of the stream of stream-replay; default 5120")
     add("--queues", type=_positive, metavar="N", help="queues of many-queues; default 1000")
     add("--connections", type=_positive, metavar="N", help="connections of many-connections; default 2000")
@@ -42,6 +43,8 @@ def parse(arguments):
     add("--earlier", type=Path, metavar="FILE", help="compare the workload start with this quorate-VERSION.tar.gz; the goals are for 0.1.0")
     add("--rabbitmq", type=Path, metavar="DIR", default=os.environ.get("RABBITMQ_SCRIPTS"),
         help="an installed RabbitMQ; default: $RABBITMQ_SCRIPTS, else 4.2 from conda-forge if there is micromamba, else Debian's")
+    add("--nats", type=Path, metavar="FILE", default=os.environ.get("NATS_SERVER"),
+        help="the program nats-server; default: $NATS_SERVER, else that in the path")
     add("--key-cost", action="store_true", help="compare Quorate with and without TLS between nodes")
     add("--records-cost", action="store_true", help="compare Quorate with and without the records of messages")
     add("--encrypted", action="store_true", help="compare Quorate with and without TLS, between nodes and for clients")
@@ -50,7 +53,8 @@ def parse(arguments):
     add("--keep", action="store_true", help="keep the brokers' data and logs")
     add("--busy-ok", action="store_true", help="measure although other programs use the machine")
     add("--release", metavar="NAME", help="write the figures into docs/benchmarks.md and README.md, as those of this release")
-    add("--report", type=Path, metavar="FILE", help="print this results.json and write its page again, without a measurement")
+    add("--report", type=Path, metavar="FILE", nargs="+", help="print this results.json and write its page again, without a measurement; "
+        "further files of paired runs add their tables to a --release")
     options = parser.parse_args(arguments)
     _fill_in(options)
     return options
@@ -69,11 +73,13 @@ def _fill_in(options):
         options.only = _workloads(options)
     if options.earlier and "start" in options.only and "quorate" in options.brokers:
         options.brokers.insert(options.brokers.index("quorate"), "earlier")
-    warm_ups = {work.warm_up for work in WORKLOADS if work.name in options.only}
+    warm_ups = {work.warm_up for work in WORKLOADS if work.name in options.only and not options.paired}
     options.has_streams = STREAM_LOADS in warm_ups
-    options.has_java_client = options.encrypted or "nats" in options.brokers or PERF_TEST in warm_ups or options.has_streams
+    options.has_java_client = options.encrypted or PERF_TEST in warm_ups or options.has_streams
+    options.further_protocols = _further_protocols(options)
     _fill_in_amounts(options)
     options.rabbitmq = options.rabbitmq and options.rabbitmq.resolve()
+    options.nats = options.nats and options.nats.resolve()
     for name in ("dist", "before", "earlier"):
         file = getattr(options, name)
         if file:
@@ -83,13 +89,20 @@ def _fill_in(options):
 
 
 def _fill_in_paired(options, named):
-    if options.encrypted or options.earlier or "nats" in named:
-        raise Failure("--paired cannot run with --encrypted, --earlier or nats")
-    has_control = "before" not in options.brokers if options.control is None else options.control
-    others = [name for name in ("rabbitmq", "before") if name in options.brokers + named]
+    if options.encrypted or options.earlier:
+        raise Failure("--paired cannot run with --encrypted or --earlier")
+    is_against_itself = "before" in options.brokers
+    has_control = not is_against_itself if options.control is None else options.control
+    others = [name for name in PEERS if name in named or not (named or is_against_itself)] + (["before"] if is_against_itself else [])
     options.brokers = [*others, *(["control"] if has_control else []), "quorate"]
-    known = [work.name for work in paired.WORKS]
+    known = [work.name for work in paired_works.WORKS]
     options.only = known if options.only in (None, "all") else _names("workload", options.only, known)
+
+
+def _further_protocols(options):
+    if not options.paired:
+        return ["stream"] if options.has_streams else []
+    return [kind for kind in (paired_works.MQTT, paired_works.STREAM) if any(paired_works.named(name).kind == kind for name in options.only)]
 
 
 def _workloads(options):
@@ -111,9 +124,9 @@ def _fill_in_amounts(options):
         "stream_mib": 5120,
     }
     if options.paired:
-        amounts.update(rounds=12, window=1, warm_up=0.2, broker_warm_up=60, rest=120)
+        amounts.update(rounds=12, window=1, warm_up=0.2, broker_warm_up=100, rest=120, backlog=1_000_000)
         if options.quick:
-            amounts.update(rounds=1, broker_warm_up=5, rest=4)
+            amounts.update(rounds=1, broker_warm_up=5, rest=4, backlog=10_000)
     elif options.quick:
         amounts.update(rounds=1, window=4, warm_up=2, broker_warm_up=5, rest=12, backlog=60_000, queues=100, connections=300, stream_mib=200)
     elif options.has_java_client:

@@ -4,7 +4,7 @@ from html import escape
 from . import summary
 from .summary import TITLES, number
 
-COLORS = {"rabbitmq": "#e07b39", "earlier": "#b0b8bf", "before": "#9ab8cc", "quorate": "#2f6f9f", "nats": "#6b8e5a"}
+COLORS = {"rabbitmq": "#e07b39", "earlier": "#b0b8bf", "before": "#9ab8cc", "quorate": "#2f6f9f", "nats": "#6b8e5a", "nats-forced": "#3f5c33"}
 BAR_WIDTH, BAR_HEIGHT, LABEL_WIDTH, VALUE_WIDTH = 420, 18, 130, 210
 
 STYLE = """

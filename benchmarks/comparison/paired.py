@@ -6,60 +6,41 @@ import time
 from argparse import Namespace
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import Any
 
-from . import amqp, generator
+from . import generator, mqtt
 from .brokers import Broker
+from .paired_works import (
+    AFTER_LOAD,
+    BACKLOG,
+    DRAIN_RATE,
+    FAN_OUT,
+    FILL_RATE,
+    FIRST_MINUTE,
+    IDLE_CPU,
+    MQTT,
+    RATE,
+    STREAM,
+    WARM_UP,
+    Work,
+)
 from .processes import CpuSample, Failure, cpu_sampler
+from .summary import SUBJECT
 
 Figures = dict[str, float]
 # The figures of each cluster, by its name.
 Round = dict[str, Figures]
 
-FIRST_MINUTE, AFTER_LOAD = "first-minute", "after-load"
 ATTEMPTS = 3
 IDLE_ROUNDS = 4
 WARM_UP_PASSES = 2
 SETTLED_CORES = 0.3
-
-
-@dataclass(frozen=True)
-class Work:
-    """`goals` has the reported figures, each with the least ratio to RabbitMQ, if there is one. A light load needs several `windows` for a turn."""
-
-    name: str
-    title: str
-    arguments: str
-    goals: dict[str, float | None]
-    windows: int = 1
-    queues: int = 1
-    is_elsewhere: bool = False
-
-    def queue_names(self) -> list[str]:
-        return [self.name] if self.queues == 1 else [f"{self.name}-{number}" for number in range(self.queues)]
-
-
-CPU, P50, P99 = "cpu_us_per_message", "confirm_p50_us", "confirm_p99_us"
-BULK = Work("one-queue", "200 unconfirmed messages", "-c 200", {"rate": 6, CPU: None})
-ONE_BY_ONE = Work("one-by-one", "the publisher waits for each confirm", "-c 1", {"rate": 3, CPU: None})
-ELSEWHERE = Work("other-node", "the same, at another node than the leader's", "-c 1", {"rate": 2, CPU: None}, is_elsewhere=True)
-APPLICATION = Work("application", "60 queues, 300 messages per second", "-r 300", {CPU: 1.25, P50: 1.25, P99: 1.25}, windows=2, queues=60)
-LARGE = Work("large", "messages of 64 KiB", "-s 65536 -c 50", {"rate": 1.5, CPU: None})
-
-# In the order of a run. The load that writes most comes last, so that the disk is quiet for the others.
-WORKS = (
-    Work(FIRST_MINUTE, "cold: 100 messages per second in the first minute", "-r 100", {CPU: None, P50: 1, P99: None}, windows=2),
-    BULK,
-    ONE_BY_ONE,
-    ELSEWHERE,
-    APPLICATION,
-    Work("trickle", "100 messages per second", "-r 100", {CPU: 1.25, P50: 1.25, P99: 1.25}, windows=2),
-    LARGE,
-    Work(AFTER_LOAD, "idle, {rest} s after load", "", {"idle_ms_per_s": 0.5, "rss_mib": 0.6}),
-)
-# The same for every choice of workloads, because a compiler that has seen only one load makes better code than a server gets.
-WARM_UP = (LARGE, BULK, replace(APPLICATION, arguments="-c 1", queues=9), ELSEWHERE, ONE_BY_ONE)
+FILL_ROUNDS = 4
+# A fill or a drain has failed if it is slower than this many messages a second.
+SLOWEST_BACKLOG = 100
+# A workload's own warm-up and the warm-up of a peer are this many times shorter than the common warm-up of Quorate.
+SHORTER = 5
 
 
 def order(brokers: Sequence[Broker], number: int) -> Sequence[Broker]:
@@ -76,29 +57,42 @@ class Turns:
         self.brokers = brokers
         self.program = program
         self.options = options
+        # The seconds for which Quorate has had load.
+        self.loaded_s = 0.0
 
     def warm_up(self) -> None:
-        seconds = self.options.broker_warm_up / WARM_UP_PASSES / len(WARM_UP)
         for number, work in enumerate(WARM_UP * WARM_UP_PASSES):
-            with self._queues(work):
-                for broker in order(self.brokers, number):
-                    self._load(broker, work, _leader(broker, work), 0, seconds if broker.compiles_hot_code else seconds / 5)
+            with _declared(self.brokers, work):
+                self._warm_up(order(self.brokers, number), work, self.options.broker_warm_up / WARM_UP_PASSES / len(WARM_UP))
 
-    def measure(self, work: Work) -> list[Round]:
-        with self._queues(work):
-            rounds = self._rest() if work.name == AFTER_LOAD else self._rounds(work)
+    def _warm_up(self, brokers: Sequence[Broker], work: Work, seconds: float) -> None:
+        for broker in brokers:
+            self._load(broker, work, _leader(broker, work), 0, seconds if broker.compiles_hot_code else seconds / SHORTER)
+
+    def measure(self, work: Work) -> dict[str, Any]:
+        """Returns the rounds, the seconds of load that Quorate had before them, and the reason for each broker that is left out."""
+        left_out = {broker.name: broker.lacks_streams for broker in self.brokers if work.kind == STREAM and broker.lacks_streams}
+        brokers = [broker for broker in self.brokers if broker.name not in left_out]
+        with _declared(brokers, work):
+            if work.warms_up_again:
+                self._warm_up(brokers, work, self.options.broker_warm_up / SHORTER)
+            loaded_s = round(self.loaded_s)
+            if work.name == AFTER_LOAD:
+                rounds = self._rest()
+            else:
+                rounds = self._backlog(work) if work.name == BACKLOG else self._rounds(brokers, work)
             for broker in self.brokers:
                 broker.check_alive()
-        return rounds
+        return {"rounds": rounds, "loaded_s": loaded_s, "left_out": left_out}
 
-    def _rounds(self, work: Work) -> list[Round]:
+    def _rounds(self, brokers: Sequence[Broker], work: Work) -> list[Round]:
         count = self.options.rounds
         if work.name == FIRST_MINUTE:
             # A JVM compiles what it has run, so the minute is that of a cluster's own turns.
             count = min(count, max(1, int(60 / (self.options.warm_up + self.options.window * work.windows))))
-        rounds = [{broker.name: self.turn(broker, work) for broker in order(self.brokers, number)} for number in range(count)]
-        for broker in self.brokers:
-            if work.queues == 1 and not broker.moves_leaders and broker.leader_of(work.name) != _leader(broker, work):
+        rounds = [{broker.name: self.turn(broker, work) for broker in order(brokers, number)} for number in range(count)]
+        for broker in brokers:
+            if work.has_one_leader() and not broker.moves_leaders and broker.leader_of(work.name) != _leader(broker, work):
                 raise Failure(f"{broker.title}: the leader of {work.name} has changed")
         return rounds
 
@@ -115,14 +109,44 @@ class Turns:
             counted = self._load(broker, work, leader, self.options.warm_up, self.options.window * work.windows)
             if _leader(broker, work) == leader:
                 figures = generator.summarize(*counted, has_consumer=True)
-                return {**figures, "leader": leader, "repeated": attempt} if work.queues == 1 else figures
+                return {**figures, "leader": leader, "repeated": attempt} if work.has_one_leader() else figures
         raise Failure(f"{broker.title}: the leader of {work.name} changed in {ATTEMPTS} turns in a row")
 
-    def _load(self, broker: Broker, work: Work, leader: int, warm_up_s: float, window_s: float) -> tuple[Figures, CpuSample, CpuSample]:
+    def _load(self, broker: Broker, work: Work, leader: int, warm_up_s: float, window_s: float, more: str = "") -> tuple[Figures, CpuSample, CpuSample]:
         nodes = broker.numbers() if work.queues > 1 else [leader % broker.nodes + 1 if work.is_elsewhere else leader]
-        words = [f"-p{broker.port(node)}" for node in nodes]
-        words += f"-u {work.name} -Q {work.queues} -e -d -w {warm_up_s:g} -z {window_s:g} {work.arguments}".split()
-        return generator.run(self.program, words, broker.pids())
+        protocol, port = {MQTT: (MQTT, broker.mqtt_port), STREAM: (STREAM, broker.stream_port)}.get(work.kind, (broker.protocol, broker.port))
+        timing = f"-a -z {warm_up_s + window_s:g}" if work.runs_to_end() else f"-w {warm_up_s:g} -z {window_s:g}"
+        words = [f"-p{port(node)}" for node in nodes]
+        words += f"-P {protocol} -u {work.name} -Q {work.queues} -y {work.consumers} -e -d {timing} {work.arguments} {more}".split()
+        counted = generator.run(self.program, words, broker.pids())
+        if broker.name == SUBJECT:
+            self.loaded_s += counted[0]["seconds"] + (0 if work.runs_to_end() else warm_up_s)
+        return counted
+
+    def _backlog(self, work: Work) -> list[Round]:
+        """The queues are filled in alternating parts, so that all rest for about as long. Each is drained at once, since a consumer that leaves
+        returns messages."""
+        total = self.options.backlog
+        parts = [count for number in range(FILL_ROUNDS) if (count := (total + number) // FILL_ROUNDS)]
+        rounds: list[Round] = []
+        for number, count in enumerate(parts):
+            rounds.append({broker.name: self._move(broker, work, count, FILL_RATE) for broker in order(self.brokers, number)})
+        time.sleep(self.options.rest)
+        for broker in self.brokers:
+            rounds[-1][broker.name].update(broker.resident())
+        for broker in self.brokers:
+            rounds[-1][broker.name][DRAIN_RATE] = self._move(broker, work, total, DRAIN_RATE)[DRAIN_RATE]
+        return rounds
+
+    def _move(self, broker: Broker, work: Work, count: int, key: str) -> Figures:
+        """Publishes or consumes that many messages."""
+        counter, more = ("confirmed", f"-y 0 -C {count}") if key == FILL_RATE else ("received", f"-x 0 -D {count}")
+        self._settle()
+        counts, before, after = self._load(broker, work, _leader(broker, work), 0, 60 + count / SLOWEST_BACKLOG, more)
+        if counts[counter] < count:
+            raise Failure(f"{broker.title}: expected {count} {counter} messages, got {counts[counter]} in {counts['seconds']:.0f} s")
+        figures = generator.summarize({**counts, "confirmed": count}, before, after, has_consumer=False)
+        return {key: figures[RATE], "other_cores": figures["other_cores"]}
 
     def _settle(self) -> None:
         """Gives the writes and the compilers of the last turn up to half a second, since they would slow down another cluster."""
@@ -144,37 +168,44 @@ class Turns:
             before = {name: sample() for name, sample in samplers.items()}
             time.sleep(self.options.rest / 2 / IDLE_ROUNDS)
             ends = ((name, before[name], sample()) for name, sample in samplers.items())
-            rounds.append({name: {"idle_ms_per_s": (b.broker_s - a.broker_s) / (b.at_s - a.at_s) * 1000} for name, a, b in ends})
+            rounds.append({name: {IDLE_CPU: (b.broker_s - a.broker_s) / (b.at_s - a.at_s) * 1000} for name, a, b in ends})
         for broker in self.brokers:
             rounds[-1][broker.name].update(broker.resident())
         return rounds
 
-    @contextmanager
-    def _queues(self, work: Work) -> Iterator[None]:
-        try:
-            for broker in self.brokers:
-                _declare(broker, work)
-            yield
-        finally:
-            for broker in self.brokers:
-                _delete(broker, work)
+
+@contextmanager
+def _declared(brokers: Sequence[Broker], work: Work) -> Iterator[None]:
+    try:
+        for broker in brokers:
+            _declare(broker, work)
+        yield
+    finally:
+        for broker in brokers:
+            _delete(broker, work)
 
 
 def _leader(broker: Broker, work: Work) -> int:
-    """A load on many queues has clients on all nodes, so its leaders may be anywhere."""
-    return broker.leader_of_new(work.name) if work.queues == 1 else 1
+    """The leaders of many queues may be anywhere."""
+    return broker.leader_of_new(work.name) if work.has_one_leader() else 1
 
 
 def _declare(broker: Broker, work: Work) -> None:
-    """Of many queues, a third is declared at the node that the generator publishes to, and a third at the one that it consumes from."""
-    for node in broker.numbers():
-        with amqp.Connection(broker.port(node)) as connection:
-            for number, name in enumerate(work.queue_names()):
-                if (number + number // broker.nodes) % broker.nodes + 1 == node:
-                    connection.declare_queue(name, broker.queue_arguments())
+    """Of many queues, a third is declared at the node that the generator publishes to, and a third at the one that it consumes from.
+    The generator itself makes the sessions of MQTT."""
+    if work.kind == FAN_OUT:
+        broker.declare_fan_out(work.name, work.queue_names())
+    elif work.kind == STREAM:
+        broker.declare_stream(work.name)
+    elif work.kind != MQTT:
+        for node in broker.numbers():
+            names = [name for number, name in enumerate(work.queue_names()) if (number + number // broker.nodes) % broker.nodes + 1 == node]
+            broker.declare_queues(names, node)
 
 
 def _delete(broker: Broker, work: Work) -> None:
-    with amqp.Connection(broker.port(1)) as connection:
+    if work.kind == MQTT:
         for name in work.queue_names():
-            connection.delete_queue(name)
+            mqtt.end_session(broker.mqtt_port(1), name)
+    else:
+        broker.delete(work.queue_names(), [work.name] if work.kind == FAN_OUT else [])

@@ -20,7 +20,7 @@ _TIME = re.compile(r"time: ([0-9.]+)")
 
 def fetch():
     """Fetches PerfTest and its dependencies into target/lib with Maven, if they are missing."""
-    if all(any(LIBRARIES.glob(f"{jar}*.jar")) for jar in ("perf-test-", "jnats-", "amqp-client-1.", "stream-client-")):
+    if all(any(LIBRARIES.glob(f"{jar}*.jar")) for jar in ("perf-test-", "amqp-client-1.", "stream-client-")):
         return
     print("Fetching the load generators with Maven", flush=True)
     pom = BENCHMARKS / "tools" / "pom.xml"

@@ -34,8 +34,6 @@ class RabbitMq(Broker):
     name = "rabbitmq"
     title = "RabbitMQ"
     scripts = None
-    # The plugin is enabled only for a run with streams.
-    has_streams = False
 
     def __init__(self, directory, nodes, port_offset):
         super().__init__(directory, nodes, port_offset)
@@ -63,6 +61,12 @@ class RabbitMq(Broker):
 
     def stream_port(self, node):
         return 5971 + node + self.port_offset
+
+    def mqtt_port(self, node):
+        return 1882 + node + self.port_offset
+
+    def _plugin_ports(self, node):
+        return [{"mqtt": self.mqtt_port, "stream": self.stream_port}[name](node) for name in self.further_protocols]
 
     def _distribution_port(self, node):
         return 5871 + node + self.port_offset
@@ -101,7 +105,7 @@ class RabbitMq(Broker):
     def start(self):
         ports = [self._epmd_port()]
         for node in self.numbers():
-            ports += [self.port(node), self.stream_port(node), self._distribution_port(node)]
+            ports += [self.port(node), *self._plugin_ports(node), self._distribution_port(node)]
         require_free(ports, self.title)
         self._write_configuration()
         with open(self.directory / "epmd.log", "ab") as log:
@@ -133,11 +137,16 @@ class RabbitMq(Broker):
             lines += ["cluster_formation.randomized_startup_delay_range.min = 0"]
             lines += ["cluster_formation.randomized_startup_delay_range.max = 1"]
         for node in self.numbers():
-            streams = [f"stream.listeners.tcp.1 = 127.0.0.1:{self.stream_port(node)}", "stream.advertised_host = 127.0.0.1"]
-            (self.directory / f"rabbitmq-{node}.conf").write_text("\n".join(lines + (streams if self.has_streams else [])) + "\n")
+            plugins = {
+                "stream": [f"stream.listeners.tcp.1 = 127.0.0.1:{self.stream_port(node)}", "stream.advertised_host = 127.0.0.1"],
+                # By default a persistent session is not replicated, unlike those of the other brokers.
+                "mqtt": [f"mqtt.listeners.tcp.1 = 127.0.0.1:{self.mqtt_port(node)}", "mqtt.durable_queue_type = quorum"],
+            }
+            of_node = [line for name in self.further_protocols for line in plugins[name]]
+            (self.directory / f"rabbitmq-{node}.conf").write_text("\n".join(lines + of_node) + "\n")
         (self.directory / "rabbitmq-env.conf").write_text("")
         (self.directory / "advanced.config").write_text("[].\n")
-        (self.directory / "enabled_plugins").write_text("[rabbitmq_stream].\n" if self.has_streams else "[].\n")
+        (self.directory / "enabled_plugins").write_text(f"[{','.join(f'rabbitmq_{name}' for name in self.further_protocols)}].\n")
 
     def _launch(self, node):
         with open(self.directory / f"node-{node}.log", "ab") as log:
@@ -152,7 +161,7 @@ class RabbitMq(Broker):
     def _answers(self, node):
         if self.pid(node) is None:
             raise Failure(f"{self.title}: node {node} ended during its start; see {self.directory}/node-{node}.log")
-        return is_taken(self.port(node)) and (not self.has_streams or is_taken(self.stream_port(node)))
+        return all(map(is_taken, [self.port(node), *self._plugin_ports(node)]))
 
     def restart(self, node):
         self._launch(node)

@@ -4,6 +4,8 @@ from dataclasses import dataclass
 from typing import Any
 
 BASELINE, EARLIER, BEFORE, SUBJECT, CONTROL = "rabbitmq", "earlier", "before", "quorate", "control"
+NATS, NATS_FORCED = "nats", "nats-forced"
+PEERS = (BASELINE, NATS, NATS_FORCED)
 
 
 @dataclass(frozen=True)
@@ -115,7 +117,7 @@ HONESTY = (
 )
 TITLES = {
     "rabbitmq": "RabbitMQ", "earlier": "Earlier release", "before": "Quorate before", "quorate": "Quorate", "nats": "NATS JetStream",
-    "control": "Quorate as the control",
+    "nats-forced": "NATS JetStream, forced", "control": "Quorate as the control",
 }
 
 

@@ -64,9 +64,6 @@ class PerfTestWork:
 
     def run(self, context):
         broker, prefix = context.broker, context.queue_prefix(self.name)
-        if broker.name == "nats":
-            intervals = context.nats_load(self.name, self.arguments, prefix, context.warm_up_s + context.window_s)
-            return {**summarize(intervals, self.counted, context.warm_up_s), **broker.resident()}
         with amqp.Connection(broker.port(1)) as connection:
             if self.bindings:
                 self._bind(connection, prefix, broker.queue_arguments())
@@ -101,7 +98,7 @@ class PerfTestWork:
 
 @dataclass(frozen=True)
 class LoadWork(PerfTestWork):
-    """One queue with load from the generator. For NATS and for TLS, which the generator lacks, Java clients get the same arguments.
+    """One queue with load from the generator. For TLS, which the generator lacks, PerfTest gets the same arguments.
 
     `warm_up_arguments` replace a load that is too light to make any code hot.
     """
@@ -155,7 +152,7 @@ class MeasuredWork:
 # PerfTest declares all queues through one connection. Without this argument one node would lead them all.
 BALANCED = "-qa x-queue-leader-locator=balanced"
 FEW_AT_ONCE = "-x 1 -y 1 -s 1024 -c 3 -q 200"
-WITH_NATS = ("rabbitmq", "quorate", "nats")
+WITH_NATS = ("rabbitmq", "quorate", "nats", "nats-forced")
 
 # The default run, in its order. Loads that write much come last, so that the disk is quiet for the others.
 EVERYDAY = [
@@ -238,7 +235,7 @@ GENERATOR_ONLY = ("first-load", "reconnecting", *(work.name for work in STREAMS)
 
 WORKLOADS = [
     *EVERYDAY,
-    PerfTestWork(
+    LoadWork(
         "one-queue-wide", "1 queue, 1 + 1 clients, 1 KiB, 2,000 unconfirmed, prefetch 2,000",
         "-x 1 -y 1 -s 1024 -c 2000 -q 2000", (rate(), cpu(), *LATENCIES, RSS), brokers=WITH_NATS,
     ),

@@ -3,6 +3,7 @@
  *
  * It prints a line when the measured window begins, a line when it ends, and then the figures as JSON. */
 #define _GNU_SOURCE
+#include <endian.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
@@ -11,18 +12,24 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "amqp.h"
+#include "protocol.h"
 
 /* The letters that PerfTest also has mean the same. */
 static const char USAGE[] =
     "usage: load -p PORT -u QUEUE -z SECONDS [OPTION...]\n"
+    "  -P NAME     the protocol: amqp, mqtt, nats or stream; default amqp\n"
     "  -w SECONDS  warm-up before the measured seconds; default 0\n"
     "  -x 0|1      publishers; default 1\n"
-    "  -y N        consumers; default 1. Several are for a stream, and the publisher waits for them\n"
+    "  -y N        consumers; default 1. Several are for a stream, a topic or -F, and each gets every message\n"
+    "  -F          publish to the existing fanout exchange QUEUE; consumer i has the existing queue QUEUE-i\n"
+    "  -A N        the publisher stays at most N messages ahead of the consumers; default 2000 if each gets every message\n"
     "  -e          the queue or stream exists\n"
     "  -Q N        use the existing queues QUEUE-0 to QUEUE-(N-1) in turn. -p can then be repeated: each of the P ports has a publisher and\n"
     "              a consumer, and queue i gets its messages at port i % P and delivers them at port i / P % P\n"
     "  -d          at the end, wait for all messages and close the connections, so that the queues are empty for the next run\n"
+    "  -a          after the measured seconds, go on measuring until all messages are confirmed and received\n"
+    "  -C N        end after N messages are confirmed and received\n"
+    "  -D N        end after N messages are received\n"
     "  -m N        read a stream from its first message, and end after N messages\n"
     "  -s BYTES    size of a body; default 1024\n"
     "  -c N        most unconfirmed messages; default 200\n"
@@ -31,16 +38,17 @@ static const char USAGE[] =
     "  -n          a new connection for each message: connect, declare, publish, await the confirm, close";
 
 enum { SECOND_US = 1000000, MOST_IN_FLIGHT = 1 << 14, MOST_SAMPLES = 1 << 23, LONGEST_NAME = 255, PATIENCE_S = 30 };
-enum { MOST_CONSUMERS = 64, MOST_AHEAD = 2000, MOST_PORTS = 9, MOST_QUEUES = 1000, SAMPLING_US = 20000 };
+enum { MOST_CONSUMERS = 100, MOST_AHEAD = 2000, MOST_PORTS = 9, MOST_QUEUES = 1000, SAMPLING_US = 20000, NOISE_BYTES = 1 << 22 };
 
 typedef struct {
-  uint16_t ports[MOST_PORTS], prefetch;
-  const char *queue;
+  const Protocol *protocol;
+  Target target;
+  uint16_t ports[MOST_PORTS];
   double warm_up_s, window_s, rate;
   int consumers, port_count, queues;
-  bool has_publisher, is_reconnecting, is_declared, is_draining;
+  bool has_publisher, is_reconnecting, is_draining, is_measured_to_end;
   size_t size;
-  uint64_t most_unconfirmed, replayed;
+  uint64_t most_unconfirmed, most_ahead, most_published, most_received;
 } Options;
 
 /* Counts all events, and keeps the latencies of the first MOST_SAMPLES. */
@@ -49,21 +57,23 @@ typedef struct {
   int32_t us[MOST_SAMPLES];
 } Latencies;
 
-/* Messages are numbered from 1. Confirms can come in any order. */
+/* Confirms can come in any order. */
 typedef struct {
-  Connection connection;
-  uint64_t published, unconfirmed, confirmed_up_to;
+  Client client;
+  uint64_t unconfirmed, confirmed_up_to;
   /* By number modulo MOST_IN_FLIGHT; 0 once the message is confirmed. */
   int64_t published_at[MOST_IN_FLIGHT];
 } Publisher;
 
-static Options options = {.prefetch = 200, .consumers = 1, .queues = 1, .has_publisher = true, .size = 1024, .most_unconfirmed = 200};
+static Options options = {
+    .protocol = &AMQP, .target.prefetch = 200, .consumers = 1, .queues = 1, .has_publisher = true, .size = 1024, .most_unconfirmed = 200,
+    .most_published = UINT64_MAX, .most_received = UINT64_MAX};
 static Publisher publishers[MOST_PORTS];
 static char queue_names[MOST_QUEUES][LONGEST_NAME + 1];
-static Connection consumers[MOST_CONSUMERS];
+static Client consumers[MOST_CONSUMERS];
 static uint64_t published, received;
 static Latencies confirms, deliveries;
-static uint8_t body[LARGEST_BODY];
+static uint8_t noise[NOISE_BYTES + LARGEST_BODY];
 static int64_t started_at;
 
 static int64_t read_us(clockid_t clock) {
@@ -83,7 +93,29 @@ static void record(Latencies *latencies, int64_t us) {
   latencies->count++;
 }
 
+static void name_queue(char *name, const char *format, int number) {
+  if (snprintf(name, LONGEST_NAME + 1, format, options.target.name, number) > LONGEST_NAME) {
+    fail("the name of a queue is too long: expected at most %d bytes", LONGEST_NAME);
+  }
+}
+
+/* How many consumers get each message. */
+static uint64_t copies(void) {
+  return options.queues > 1 && options.consumers > 0 ? 1 : (uint64_t)options.consumers;
+}
+
 /* ---- the publisher */
+
+/* Each body is another part of this noise, because equal bodies would favour a broker that compresses its batches. */
+static void make_noise(void) {
+  uint64_t state = (uint64_t)now_us() | 1;
+  for (size_t at = 0; at < sizeof noise; at += sizeof state) {
+    state ^= state << 13;
+    state ^= state >> 7;
+    state ^= state << 17;
+    memcpy(noise + at, &state, sizeof state);
+  }
+}
 
 static int next_queue(void) {
   return (int)(published % (uint64_t)options.queues);
@@ -93,12 +125,12 @@ static Publisher *next_publisher(void) {
   return &publishers[next_queue() % options.port_count];
 }
 
-/* The body begins with the time, from which the consumer gets the latency. */
 static int64_t publish(Publisher *publisher) {
   int64_t now = now_us();
-  memcpy(body, &now, sizeof now);
-  amqp_publish(&publisher->connection, queue_names[next_queue()], body, options.size);
-  publisher->published++;
+  uint8_t *body = noise + published * options.size % NOISE_BYTES;
+  memcpy(body, &(uint64_t){htobe64((uint64_t)now)}, TIME_BYTES);
+  publisher->client.published++;
+  options.protocol->publish(&publisher->client, queue_names[next_queue()], body, options.size);
   published++;
   return now;
 }
@@ -109,14 +141,13 @@ static int64_t next_publish_at(void) {
 
 static bool can_publish(void) {
   const Publisher *publisher = next_publisher();
-  bool is_far_ahead = options.queues == 1 && options.consumers > 1 && published > received / (uint64_t)options.consumers + MOST_AHEAD;
-  return options.has_publisher && !is_far_ahead && publisher->unconfirmed < options.most_unconfirmed &&
-         publisher->published - publisher->confirmed_up_to < MOST_IN_FLIGHT && amqp_has_room(&publisher->connection, options.size);
+  bool is_far_ahead = options.most_ahead > 0 && copies() > 0 && published >= received / copies() + options.most_ahead;
+  return options.has_publisher && published < options.most_published && !is_far_ahead && publisher->unconfirmed < options.most_unconfirmed &&
+         publisher->client.published - publisher->confirmed_up_to < MOST_IN_FLIGHT && wire_has_room(&publisher->client.wire, options.size);
 }
 
 static void open_publisher(Publisher *publisher) {
-  amqp_open(&publisher->connection, options.ports[publisher - publishers], options.is_declared ? NULL : options.queue);
-  amqp_select_confirms(&publisher->connection);
+  options.protocol->open(&publisher->client, options.ports[publisher->client.number]);
 }
 
 /* The latency is that of the whole request. */
@@ -124,9 +155,12 @@ static void publish_on_new_connection(Publisher *publisher) {
   int64_t began = now_us();
   open_publisher(publisher);
   publish(publisher);
-  amqp_await_confirm(&publisher->connection);
+  wire_flush(&publisher->client.wire);
+  while (options.protocol->next_event(&publisher->client).kind != CONFIRM) {
+    wire_receive(&publisher->client.wire);
+  }
   publisher->confirmed_up_to++;
-  amqp_close(&publisher->connection);
+  options.protocol->close(&publisher->client);
   record(&confirms, now_us() - began);
 }
 
@@ -138,14 +172,14 @@ static void publish_due_messages(void) {
       return;
     }
     int64_t published_at = publish(publisher);
-    publisher->published_at[publisher->published % MOST_IN_FLIGHT] = published_at;
+    publisher->published_at[publisher->client.published % MOST_IN_FLIGHT] = published_at;
     publisher->unconfirmed++;
   }
 }
 
 static void confirm(Publisher *publisher, const Event *event, int64_t now) {
-  if (event->number > publisher->published) {
-    fail("a confirm of an unknown message: expected at most %" PRIu64 ", got %" PRIu64, publisher->published, event->number);
+  if (event->number > publisher->client.published) {
+    fail("a confirm of an unknown message: expected at most %" PRIu64 ", got %" PRIu64, publisher->client.published, event->number);
   }
   uint64_t first = event->is_multiple ? publisher->confirmed_up_to + 1 : event->number;
   for (uint64_t number = first; number > publisher->confirmed_up_to && number <= event->number; number++) {
@@ -156,7 +190,7 @@ static void confirm(Publisher *publisher, const Event *event, int64_t now) {
       publisher->unconfirmed--;
     }
   }
-  while (publisher->confirmed_up_to < publisher->published &&
+  while (publisher->confirmed_up_to < publisher->client.published &&
          publisher->published_at[(publisher->confirmed_up_to + 1) % MOST_IN_FLIGHT] == 0) {
     publisher->confirmed_up_to++;
   }
@@ -166,54 +200,68 @@ static void confirm(Publisher *publisher, const Event *event, int64_t now) {
 
 static void open_consumer(int number) {
   int port = number % options.port_count;
-  amqp_open(&consumers[number], options.ports[port], options.is_declared ? NULL : options.queue);
+  Client *consumer = &consumers[number];
+  *consumer = (Client){.target = &options.target, .number = number};
+  options.protocol->open(consumer, options.ports[port]);
+  if (options.target.is_fan_out) {
+    char queue[LONGEST_NAME + 1];
+    name_queue(queue, "%s-%d", number);
+    options.protocol->subscribe(consumer, queue);
+    return;
+  }
   for (int queue = 0; queue < options.queues; queue++) {
     if (queue / options.port_count % options.port_count == port) {
-      amqp_consume(&consumers[number], queue_names[queue], options.prefetch, options.replayed > 0);
+      options.protocol->subscribe(consumer, queue_names[queue]);
     }
-  }
-}
-
-static void consume(Connection *consumer, const Event *event, int64_t now) {
-  int64_t published_at;
-  if (event->kind == BODY_START && event->length >= sizeof published_at) {
-    memcpy(&published_at, event->bytes, sizeof published_at);
-    record(&deliveries, now - published_at);
-  }
-  if (event->is_body_end) {
-    amqp_ack_delivery(consumer);
-    received++;
   }
 }
 
 /* ---- the loop */
 
 /* The publishers come first, then the consumers. */
-static Connection *connection_at(int index) {
-  return index < options.port_count ? &publishers[index].connection : &consumers[index - options.port_count];
+static Client *client_at(int index) {
+  return index < options.port_count ? &publishers[index].client : &consumers[index - options.port_count];
 }
 
-static void read_events(int index) {
-  Connection *connection = connection_at(index);
-  amqp_receive(connection);
+static void handle_events(int index) {
   int64_t now = now_us();
-  for (Event event; (event = amqp_next_event(connection)).kind != NOTHING;) {
+  for (Event event; (event = options.protocol->next_event(client_at(index))).kind != NOTHING;) {
     if (event.kind == CONFIRM && index < options.port_count) {
       confirm(&publishers[index], &event, now);
-    } else {
-      consume(connection, &event, now);
+    }
+    if (event.published_at != 0) {
+      record(&deliveries, now - (int64_t)event.published_at);
+    }
+    received += event.count;
+  }
+}
+
+static bool is_all_settled(void) {
+  for (int i = 0; i < options.port_count; i++) {
+    if (publishers[i].unconfirmed > 0) {
+      return false;
     }
   }
+  return received >= published * copies();
+}
+
+static bool is_finished(void) {
+  return received >= options.most_received || (published >= options.most_published && is_all_settled());
 }
 
 static void run_until(int64_t deadline) {
   int count = options.port_count + options.consumers;
-  while (now_us() < deadline && (options.replayed == 0 || received < options.replayed)) {
+  /* The first deliveries can have come with the answer to a subscription, and then no socket announces them. */
+  for (int i = options.port_count; i < count && now_us() < deadline; i++) {
+    handle_events(i);
+  }
+  while (now_us() < deadline && !is_finished()) {
     publish_due_messages();
     struct pollfd polled[MOST_PORTS + MOST_CONSUMERS];
     for (int i = 0; i < count; i++) {
       /* A connection that is not open has the socket -1, which ppoll ignores, and nothing to send. */
-      polled[i] = (struct pollfd){.fd = connection_at(i)->socket, .events = amqp_send(connection_at(i)) ? POLLIN : POLLIN | POLLOUT};
+      Wire *wire = &client_at(i)->wire;
+      polled[i] = (struct pollfd){.fd = wire->socket, .events = wire_send(wire) ? POLLIN : POLLIN | POLLOUT};
     }
     int64_t wake_at = can_publish() && next_publish_at() < deadline ? next_publish_at() : deadline;
     int64_t wait_us = wake_at - now_us();
@@ -224,7 +272,8 @@ static void run_until(int64_t deadline) {
     ppoll(polled, (nfds_t)count, &timeout, NULL);
     for (int i = 0; i < count; i++) {
       if (polled[i].revents & (POLLIN | POLLHUP | POLLERR)) {
-        read_events(i);
+        wire_receive(&client_at(i)->wire);
+        handle_events(i);
       }
     }
   }
@@ -234,15 +283,21 @@ static void run_for(double seconds) {
   run_until(now_us() + (int64_t)(seconds * SECOND_US));
 }
 
+static void await_all_messages(void) {
+  options.most_published = published;
+  /* Only the alarm ends this wait early. */
+  while (!is_finished()) {
+    run_for(1);
+  }
+}
+
 static void drain(void) {
-  options.has_publisher = false;
-  /* At least once, so that the caller has read the broker's CPU time before the connections close. */
-  do {
-    run_until(now_us() + SAMPLING_US);
-  } while (options.consumers > 0 && received < published);
+  await_all_messages();
+  /* The caller must have read the broker's CPU time before the connections close. */
+  usleep(SAMPLING_US);
   for (int i = 0; i < options.port_count + options.consumers; i++) {
-    if (connection_at(i)->socket >= 0) {
-      amqp_close(connection_at(i));
+    if (client_at(i)->wire.socket >= 0) {
+      options.protocol->close(client_at(i));
     }
   }
 }
@@ -265,44 +320,57 @@ static void add_port(uint16_t port) {
   options.ports[options.port_count++] = port;
 }
 
-static void name_queues(void) {
-  for (int i = 0; i < options.queues; i++) {
-    if (snprintf(queue_names[i], sizeof queue_names[i], options.queues > 1 ? "%s-%d" : "%s", options.queue, i) > LONGEST_NAME) {
-      fail("the name of a queue is too long: expected at most %d bytes", LONGEST_NAME);
+static const Protocol *parse_protocol(void) {
+  const Protocol *known[] = {&AMQP, &MQTT, &NATS, &STREAM};
+  for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
+    if (strcmp(optarg, known[i]->name) == 0) {
+      return known[i];
     }
   }
+  fail("invalid -P: expected amqp, mqtt, nats or stream, got '%s'", optarg);
 }
 
 static void parse_options(int count, char **words) {
-  const double day_s = 86400;
-  for (int option; (option = getopt(count, words, "p:u:z:w:x:y:s:c:q:r:m:Q:ned")) != -1;) {
+  const double day_s = 86400, most_messages = 1e15;
+  for (int option; (option = getopt(count, words, "p:u:z:w:x:y:s:c:q:r:m:Q:P:A:C:D:nedaF")) != -1;) {
     switch (option) {
       case 'p': add_port((uint16_t)parse_number(option, 1, UINT16_MAX)); break;
       case 'Q': options.queues = (int)parse_number(option, 1, MOST_QUEUES); break;
+      case 'P': options.protocol = parse_protocol(); break;
+      case 'F': options.target.is_fan_out = options.target.is_declared = true; break;
+      case 'A': options.most_ahead = (uint64_t)parse_number(option, 1, most_messages); break;
+      case 'C': options.most_published = (uint64_t)parse_number(option, 1, most_messages); break;
+      case 'a': options.is_measured_to_end = true; break;
       case 'd': options.is_draining = true; break;
-      case 'u': options.queue = optarg; break;
+      case 'u': options.target.name = optarg; break;
       case 'z': options.window_s = parse_number(option, 0, day_s); break;
       case 'w': options.warm_up_s = parse_number(option, 0, day_s); break;
       case 'x': options.has_publisher = parse_number(option, 0, 1) > 0; break;
       case 'y': options.consumers = (int)parse_number(option, 0, MOST_CONSUMERS); break;
-      case 'e': options.is_declared = true; break;
-      case 'm': options.replayed = (uint64_t)parse_number(option, 1, 1e15); break;
-      case 's': options.size = (size_t)parse_number(option, sizeof(int64_t), LARGEST_BODY); break;
+      case 'e': options.target.is_declared = true; break;
+      case 'm': options.target.is_replay = true; /* fall through */
+      case 'D': options.most_received = (uint64_t)parse_number(option, 1, most_messages); break;
+      case 's': options.size = (size_t)parse_number(option, TIME_BYTES, LARGEST_BODY); break;
       case 'c': options.most_unconfirmed = (uint64_t)parse_number(option, 1, MOST_IN_FLIGHT); break;
-      case 'q': options.prefetch = (uint16_t)parse_number(option, 1, UINT16_MAX); break;
+      case 'q': options.target.prefetch = (uint16_t)parse_number(option, 1, UINT16_MAX); break;
       case 'r': options.rate = parse_number(option, 1, SECOND_US); break;
       case 'n': options.is_reconnecting = true; break;
       default: fail("%s", USAGE);
     }
   }
-  if (optind != count || options.port_count == 0 || options.port_count > options.queues || options.queue == NULL || options.window_s <= 0) {
+  if (optind != count || options.port_count == 0 || options.port_count > options.queues || options.target.name == NULL || options.window_s <= 0) {
     fail("%s", USAGE);
   }
   if (options.queues > 1) {
-    options.is_declared = true;
+    options.target.is_declared = true;
     options.consumers = options.consumers > 0 ? options.port_count : 0;
   }
-  name_queues();
+  if (options.most_ahead == 0 && copies() > 1) {
+    options.most_ahead = MOST_AHEAD;
+  }
+  for (int i = 0; i < options.queues; i++) {
+    name_queue(queue_names[i], options.queues > 1 ? "%s-%d" : "%s", i);
+  }
 }
 
 static int compare_latencies(const void *left, const void *right) {
@@ -327,17 +395,15 @@ static void announce(const char *line) {
 
 int main(int count, char **words) {
   parse_options(count, words);
-  /* Ends the program if the broker stops answering. */
-  alarm((unsigned)(options.warm_up_s + options.window_s) + PATIENCE_S);
-  /* Bodies of zeros would favour a broker that compresses. */
-  for (size_t i = 0; i < options.size; i++) {
-    body[i] = (uint8_t)random();
-  }
+  make_noise();
+  /* An alarm ends the program if the broker stops answering. Each consumer has its own, because a new session can take a broker long. */
   for (int i = 0; i < options.consumers; i++) {
+    alarm(PATIENCE_S);
     open_consumer(i);
   }
+  alarm((unsigned)(options.warm_up_s + options.window_s) + PATIENCE_S);
   for (int i = 0; i < options.port_count; i++) {
-    publishers[i].connection.socket = -1;
+    publishers[i].client = (Client){.wire.socket = -1, .target = &options.target, .is_publisher = true, .number = i};
     if (options.has_publisher && !options.is_reconnecting) {
       open_publisher(&publishers[i]);
     }
@@ -347,15 +413,19 @@ int main(int count, char **words) {
 
   announce("begin");
   confirms.count = deliveries.count = 0;
+  uint64_t received_before = received;
   int64_t began = now_us();
   int64_t cpu_before = read_us(CLOCK_PROCESS_CPUTIME_ID);
   run_for(options.window_s);
+  if (options.is_measured_to_end) {
+    await_all_messages();
+  }
   double seconds = (double)(now_us() - began) / SECOND_US;
   double cpu_s = (double)(read_us(CLOCK_PROCESS_CPUTIME_ID) - cpu_before) / SECOND_US;
   announce("end");
 
   printf("{\"seconds\": %.6f, \"client_s\": %.6f", seconds, cpu_s);
-  printf(", \"confirmed\": %" PRIu64 ", \"received\": %" PRIu64, confirms.count, deliveries.count);
+  printf(", \"confirmed\": %" PRIu64 ", \"received\": %" PRIu64, confirms.count, received - received_before);
   print_percentiles("confirm", &confirms);
   print_percentiles("consumer", &deliveries);
   puts("}");

@@ -27,12 +27,6 @@
       <version>1.2.9</version>
     </dependency>
     <dependency>
-      <!-- For nats/NatsLoad.java: PerfTest speaks AMQP only. -->
-      <groupId>io.nats</groupId>
-      <artifactId>jnats</artifactId>
-      <version>2.20.5</version>
-    </dependency>
-    <dependency>
       <!-- For protocols/ProtocolLoad.java: AMQP 1.0. -->
       <groupId>com.rabbitmq.client</groupId>
       <artifactId>amqp-client</artifactId>

@@ -1,0 +1,65 @@
+/* What the load generator needs from a protocol. All protocols share its loop, so that each broker meets the same client. Clients log in as guest. */
+#ifndef QUORATE_LOAD_PROTOCOL_H
+#define QUORATE_LOAD_PROTOCOL_H
+
+#include "wire.h"
+
+/* A body begins with the time of its publication, from which the consumer gets the latency. */
+enum { TIME_BYTES = 8 };
+
+typedef struct {
+  /* The name is that of the queue, the stream, the exchange or the topic. */
+  const char *name;
+  uint16_t prefetch;
+  bool is_declared, is_fan_out, is_replay;
+} Target;
+
+/* A client is one connection, which either publishes or consumes. */
+typedef struct {
+  Wire wire;
+  const Target *target;
+  bool is_publisher;
+  int number;
+  /* A publisher numbers its messages from 1, and this is the latest number. */
+  uint64_t published;
+  /* The protocol keeps this between two calls. */
+  union {
+    struct {
+      uint64_t delivery_tag, body_left, published_at;
+      bool is_body_start;
+    } amqp;
+    struct {
+      bool is_resumed;
+    } mqtt;
+    struct {
+      size_t batch_start;
+      uint64_t batch_count;
+      Bytes confirmed;
+    } stream;
+  };
+} Client;
+
+typedef struct {
+  enum { NOTHING, CONFIRM, DELIVERY } kind;
+  /* A CONFIRM has the number of the message, and says whether all earlier ones are meant too. */
+  uint64_t number;
+  bool is_multiple;
+  /* A DELIVERY has a count of whole messages, and the time in the body, or 0 if the protocol does not look into bodies. */
+  uint64_t count, published_at;
+} Event;
+
+typedef struct {
+  const char *name;
+  /* These wait for the broker. */
+  void (*open)(Client *client, uint16_t port);
+  void (*subscribe)(Client *client, const char *queue);
+  void (*close)(Client *client);
+  /* This puts the message with the number client->published into the output buffer. */
+  void (*publish)(Client *client, const char *queue, const uint8_t *body, size_t length);
+  /* This returns the events of the input buffer, and at last NOTHING. It puts the ack of each delivery into the output buffer. */
+  Event (*next_event)(Client *client);
+} Protocol;
+
+extern const Protocol AMQP, MQTT, NATS, STREAM;
+
+#endif
