@@ -373,6 +373,11 @@ public final class Cluster implements AutoCloseable {
     return NodeMetrics.read(metricsAddress(node));
   }
 
+  /** The sum of all series of a metric at a node; 0 if it does not answer. */
+  public double metric(int node, String name) {
+    return NodeMetrics.sum(metricsAddress(node), name);
+  }
+
   public Replicas replicas() {
     return new Replicas(this);
   }

@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What a node says of its replicas at {@code /metrics}. A question takes a second at most.
@@ -55,20 +56,29 @@ public record NodeMetrics(Map<String, Replica> replicas, Map<String, Map<String,
    * @param address host and HTTP port
    */
   static NodeMetrics read(String address) {
+    // The patterns are slow, and few lines are of shards.
+    return parse(
+        lines(address).filter(line -> line.contains("shard=")).collect(Collectors.joining("\n")));
+  }
+
+  /** Adds up all series of a metric; 0 if the node does not answer. */
+  static double sum(String address, String metric) {
+    return lines(address)
+        .filter(line -> line.startsWith(metric + " ") || line.startsWith(metric + "{"))
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+        .sum();
+  }
+
+  private static Stream<String> lines(String address) {
     try {
       HttpURLConnection connection = connect(address, "/metrics");
       try (InputStream in = connection.getInputStream()) {
-        // The patterns are slow, and few lines are of shards.
-        return parse(
-            new String(in.readAllBytes(), StandardCharsets.UTF_8)
-                .lines()
-                .filter(line -> line.contains("shard="))
-                .collect(Collectors.joining("\n")));
+        return new String(in.readAllBytes(), StandardCharsets.UTF_8).lines();
       } finally {
         connection.disconnect();
       }
     } catch (IOException e) {
-      return new NodeMetrics(Map.of(), Map.of());
+      return Stream.empty();
     }
   }
 

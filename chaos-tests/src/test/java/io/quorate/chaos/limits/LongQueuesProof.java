@@ -9,17 +9,13 @@ import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterExtension;
 import io.quorate.chaos.cluster.ClusterOptions;
-import io.quorate.chaos.cluster.NodeSettings;
 import io.quorate.chaos.load.Amqp;
 import io.quorate.chaos.load.BulkClient;
 import io.quorate.chaos.load.BulkClient.Messages;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes with 512 MiB of heap hold the backlog of a fan-out. It runs only if it is named. */
 class LongQueuesProof {
@@ -33,24 +29,25 @@ class LongQueuesProof {
   /** Buffers take up to this much whatever the backlog is, so a small run can show no less. */
   private static final long RESOLUTION_BYTES = 8 << 20;
 
+  /** More messages than the 8 MiB that a node keeps in memory without a sweep. */
+  private static final int UNPAGED = 30_000;
+
   private static final Duration LIMIT = Duration.ofMinutes(10);
 
   private final long began = System.nanoTime();
 
   @Test
-  void theBacklogSurvivesRestartsAndTakesLittleHeap(@TempDir Path directory) throws Exception {
-    Path settings = Files.createFile(directory.resolve("quorate.conf"));
-    try (Cluster cluster =
-        Cluster.start(ClusterOptions.named("long-queues").with("config", settings.toString()))) {
+  void theBacklogSurvivesRestartsAndTakesLittleHeap() throws Exception {
+    try (Cluster cluster = Cluster.start(ClusterOptions.named("long-queues"))) {
       try {
-        prove(cluster, settings);
+        prove(cluster);
       } finally {
         cluster.keepLogs("proof");
       }
     }
   }
 
-  private void prove(Cluster cluster, Path settings) throws Exception {
+  private void prove(Cluster cluster) throws Exception {
     declareQueues(cluster);
     int measured = cluster.leaderOf(QUEUES.get(0));
     long emptyBytes = Footprint.measureHeap(cluster, measured).bytes();
@@ -60,12 +57,12 @@ class LongQueuesProof {
       say("%d messages are confirmed".formatted(first + count));
     }
 
-    // By default a node fills a quarter of its heap with bodies, which would hide the figure.
-    Files.writeString(settings, NodeSettings.PAGE_OUT_BYTES + " = 1MiB\n");
-    restart(cluster, measured);
-    Files.writeString(settings, "");
-    long grownBytes = measureAsLeader(cluster, measured) - emptyBytes;
     long waiting = (long) MESSAGES * QUEUES.size();
+    Await.until(
+        "the backlog has left memory",
+        LIMIT,
+        () -> cluster.metric(measured, "quorate_paging_messages") > waiting - UNPAGED);
+    long grownBytes = measureAsLeader(cluster, measured) - emptyBytes;
     say(
         "the live heap has grown from %d KiB by %d KiB, or %.2f bytes for each waiting message"
             .formatted(emptyBytes >> 10, grownBytes >> 10, (double) grownBytes / waiting));

@@ -13,6 +13,9 @@ public final class PageBudget {
   private static final long MIN_HUGE_BYTES = 2 << 20;
   private static final long HUGE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  /** A node keeps so many bytes without asking whether anybody uses them. */
+  private static final long UNSWEPT_BYTES = 8 << 20;
+
   private final long readAheadBytes;
   private final long readingBytes;
   private final long writingBytes;
@@ -75,6 +78,11 @@ public final class PageBudget {
   /** Whether the node exceeds its budget, and a replica with {@code bytes} exceeds its share. */
   boolean isExceededBy(long bytes) {
     return bytes > limit() / replicas.getAsInt() && isExceeded();
+  }
+
+  /** Whether a replica with {@code bytes} in memory should page out the messages that only wait. */
+  boolean isWorthSweeping(long bytes) {
+    return maxBytes < Long.MAX_VALUE && bytes > UNSWEPT_BYTES / replicas.getAsInt();
   }
 
   /** Bytes at the head of each queue that are read ahead, and paged out last. */

@@ -16,6 +16,7 @@ final class ShardPaging {
   /** Keeps a burst short. */
   private static final int MAX_CHUNKS_PER_TURN = 16;
 
+  private static final long SWEEP_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int RETRY_RECORDS = 1_000;
 
@@ -38,6 +39,9 @@ final class ShardPaging {
 
   private long retryAt;
 
+  private long sweptAt;
+  private volatile boolean needsSweep;
+
   private long bytesOfBurst;
   private long largestOfBurst;
   private volatile boolean isDiskBehind;
@@ -46,6 +50,7 @@ final class ShardPaging {
     this.loop = loop;
     this.nanoClock = loop::nanoTime;
     this.budget = budget;
+    this.sweptAt = loop.nanoTime();
   }
 
   void onEntryQueued(int bytes) {
@@ -72,6 +77,7 @@ final class ShardPaging {
   /** A replica that has failed discards its entries. */
   void endFailedBurst() {
     isDiskBehind = false;
+    needsSweep = false;
     forgetBurst();
   }
 
@@ -83,14 +89,23 @@ final class ShardPaging {
     }
   }
 
-  /** Pages out messages beyond the budget. */
+  /** Pages out the messages that only wait, and those beyond the budget. */
   void endBurst(MessageStore store) {
     budget.onLargest(Math.max(largestOfBurst, store.pollLargestRead()), nanoClock);
+    sweepIfDue(store);
     pageOut(store);
     isDiskBehind =
         store.writingBytes() >= budget.writingBytes()
             && budget.isFarExceededWith(store.writingBytes());
     forgetBurst();
+  }
+
+  private void sweepIfDue(MessageStore store) {
+    needsSweep = store.needsSweep() && budget.isWorthSweeping(store.pageableBytes());
+    if (needsSweep && loop.nanoTime() - sweptAt >= SWEEP_NANOS) {
+      sweptAt = loop.nanoTime();
+      store.sweep();
+    }
   }
 
   private void pageOut(MessageStore store) {
@@ -106,7 +121,7 @@ final class ShardPaging {
       backingOff = false;
     }
     int chunks = 0;
-    while ((budget.isExceededBy(evictableBytes(store)) || store.hasResidentTrash())
+    while ((budget.isExceededBy(evictableBytes(store)) || store.hasUnneeded())
         && store.writingBytes() < budget.writingBytes()) {
       if (chunks++ == MAX_CHUNKS_PER_TURN) {
         loop.execute(() -> {}); // continues in the next burst
@@ -148,9 +163,9 @@ final class ShardPaging {
     store.writeForSnapshot(Math.max(1, budget.writingBytes() / 2), then);
   }
 
-  /** Whether a burst of this replica would page out messages. Any thread. */
+  /** Whether a burst of this replica may page out messages. Any thread. */
   boolean isBurstNeeded(long pageableBytes) {
-    return budget.isExceededBy(pageableBytes);
+    return needsSweep || budget.isExceededBy(pageableBytes);
   }
 
   Restore beginRestore() {

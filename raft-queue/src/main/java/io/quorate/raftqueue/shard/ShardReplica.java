@@ -246,7 +246,7 @@ public final class ShardReplica implements ReplicatedState {
     loop.execute(() -> {});
   }
 
-  /** Pages out messages if the node exceeds its budget and this replica its share. */
+  /** Pages out messages that only wait, and those beyond this replica's share of the budget. */
   public void relieveMemory() {
     if (paging.isBurstNeeded(stats.pageableBytes())) {
       wake();

@@ -28,6 +28,7 @@ class ShardPagingTest {
 
   @TempDir private Path folder;
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+  private long nanos;
   private DiskPages pages;
   private MessageStore store;
   private QueueMessages queue;
@@ -70,7 +71,7 @@ class ShardPagingTest {
 
           @Override
           public long nanoTime() {
-            return 0;
+            return nanos;
           }
 
           @Override
@@ -79,6 +80,27 @@ class ShardPagingTest {
           }
         };
     return new ShardPaging(loop, new PageBudget(settings, () -> 1));
+  }
+
+  @Test
+  void aBacklogFarBelowTheBudgetLeavesMemoryWithoutFurtherEntries() {
+    ShardPaging paging =
+        createPaging(SettingValues.DEFAULTS.with(PagingSettings.PAGE_OUT_BYTES, 256 * LIMIT));
+    paging.endBurst(store);
+    assertThat(store.writingBytes()).isZero();
+
+    for (int second = 0; second < 3; second++) {
+      assertThat(paging.isBurstNeeded(store.pageableBytes())).isTrue();
+      nanos += 1_000_000_000;
+      paging.endBurst(store);
+    }
+    while (!tasks.isEmpty()) {
+      runTasks();
+      paging.endBurst(store);
+    }
+
+    assertThat(store.pageableBytes()).isLessThan(2 * CHUNK_BYTES);
+    assertThat(paging.isBurstNeeded(store.pageableBytes())).isFalse();
   }
 
   @Test

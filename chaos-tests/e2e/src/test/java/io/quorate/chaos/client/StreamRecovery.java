@@ -9,9 +9,6 @@ import com.rabbitmq.stream.OffsetSpecification;
 import com.rabbitmq.stream.Producer;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Cluster;
-import java.io.IOException;
-import java.io.InputStream;
-import java.net.URI;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -49,20 +46,11 @@ final class StreamRecovery {
         LIMIT,
         () -> {
           for (int node : cluster.nodes()) {
-            found[0] = hasAny(cluster, node, gauge) ? node : found[0];
+            found[0] = cluster.metric(node, gauge) > 0 ? node : found[0];
           }
           return found[0] > 0;
         });
     return found[0];
-  }
-
-  private static boolean hasAny(Cluster cluster, int node, String gauge) throws IOException {
-    URI page = URI.create("http://" + cluster.metricsAddress(node) + "/metrics");
-    try (InputStream in = page.toURL().openStream()) {
-      return new String(in.readAllBytes(), UTF_8)
-          .lines()
-          .anyMatch(line -> line.matches(gauge + "(\\{.*})? [1-9].*"));
-    }
   }
 
   /**

@@ -75,6 +75,9 @@ final class Chunk {
   /** Whether its page cannot be read. */
   boolean damaged;
 
+  /** The last sweep of {@link IdleChunks} that leaves it in memory. */
+  int keptUntil;
+
   /** Whether a snapshot refers to it: {@link MessageIndex#writable} copies it before a change. */
   boolean captured;
 
@@ -109,6 +112,7 @@ final class Chunk {
     writing = other.writing;
     reading = other.reading;
     damaged = other.damaged;
+    keptUntil = other.keptUntil;
   }
 
   /** A copy that replaces it. */
@@ -143,6 +147,11 @@ final class Chunk {
 
   boolean accepts(long position) {
     return !closed && position - first < SIZE && bytes < FULL_BYTES;
+  }
+
+  /** Whether the next message of its queue would join it. */
+  boolean grows() {
+    return accepts(limit()) && this == queue.index().last();
   }
 
   int slot(long position) {

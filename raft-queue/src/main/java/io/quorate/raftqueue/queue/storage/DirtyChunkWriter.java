@@ -32,7 +32,7 @@ final class DirtyChunkWriter {
   void write(Iterable<QueueMessages> queues) {
     for (QueueMessages queue : queues) {
       for (Chunk chunk : queue.index().resident()) {
-        if (isDirty(queue, chunk)) {
+        if (isDirty(chunk)) {
           chunks.add(new ChunkKey(queue, chunk.first));
         }
       }
@@ -40,9 +40,8 @@ final class DirtyChunkWriter {
     writeNext();
   }
 
-  private static boolean isDirty(QueueMessages queue, Chunk chunk) {
-    boolean grows = chunk == queue.index().last() && chunk.accepts(chunk.limit());
-    return chunk.resident && chunk.pages == null && !chunk.writing && !grows;
+  private static boolean isDirty(Chunk chunk) {
+    return chunk.resident && chunk.pages == null && !chunk.writing && !chunk.grows();
   }
 
   private void writeNext() {
@@ -50,7 +49,7 @@ final class DirtyChunkWriter {
     while (!chunks.isEmpty() && writingBytes < maxBytes) {
       ChunkKey key = chunks.remove();
       Chunk chunk = key.queue().index().at(key.first());
-      if (chunk != null && isDirty(key.queue(), chunk)) {
+      if (chunk != null && isDirty(chunk)) {
         save(key.queue(), chunk);
       }
     }

@@ -42,6 +42,7 @@ public final class MessageStore {
   private final ResidentQueues residentQueues = new ResidentQueues();
   private final ResidentQueues residentTrash = new ResidentQueues();
   private final Set<QueueMessages> trash = new LinkedHashSet<>();
+  private final IdleChunks idle = new IdleChunks();
   private final Pages pages;
   private final PageWriter writer;
   private final PageReader reader;
@@ -54,7 +55,7 @@ public final class MessageStore {
   public MessageStore(Pages pages) {
     this.pages = pages;
     this.writer = new PageWriter(pages, totals);
-    this.reader = new PageReader(pages, totals);
+    this.reader = new PageReader(pages, totals, idle);
     this.scrubber = new PageScrubber(reader);
     this.compactor = new PageCompactor(queues.values(), pages, totals, reader, writer);
   }
@@ -150,6 +151,10 @@ public final class MessageStore {
     return totals;
   }
 
+  IdleChunks idle() {
+    return idle;
+  }
+
   /** Checksum of the messages; the owner adds the rest of the state. */
   public Digest digest() {
     return totals.digest;
@@ -197,14 +202,29 @@ public final class MessageStore {
 
   // ---- paging out
 
-  /** Whether the trash has messages in memory. {@link #pageOut} takes them first. */
-  public boolean hasResidentTrash() {
-    return !trash.isEmpty() && residentTrash.largest() != null;
+  /** Looks for messages that nobody has used since the last sweeps: see {@link IdleChunks}. */
+  public void sweep() {
+    idle.sweep(residentQueues);
+  }
+
+  /** Whether a later {@link #sweep} can find messages. */
+  public boolean needsSweep() {
+    return idle.needsSweep();
+  }
+
+  /** Whether messages are in memory that a sweep has found, or that are in the trash. */
+  public boolean hasUnneeded() {
+    return nextUnneeded() != null;
+  }
+
+  private @Nullable Chunk nextUnneeded() {
+    QueueMessages entry = trash.isEmpty() ? null : residentTrash.largest();
+    return entry == null ? idle.peek() : entry.nextToPageOut(0);
   }
 
   /**
-   * Pages out a chunk of one of the largest queues in memory. The chunk is unloaded when it is
-   * written.
+   * Pages out a chunk that is not needed, or else one of the largest queues in memory. The chunk is
+   * unloaded when it is written.
    *
    * @param sparedBytes bytes at the head of each queue that are paged out last
    * @return false if no chunk can be paged out now
@@ -219,9 +239,12 @@ public final class MessageStore {
   }
 
   private boolean pageOut(long sparedBytes, boolean now) {
-    QueueMessages queue = (hasResidentTrash() ? residentTrash : residentQueues).largest();
-    Chunk chunk = queue == null ? null : queue.nextToPageOut(sparedBytes);
-    return queue != null && chunk != null && writer.pageOut(queue, chunk, now);
+    Chunk chunk = nextUnneeded();
+    if (chunk == null) {
+      QueueMessages queue = residentQueues.largest();
+      chunk = queue == null ? null : queue.nextToPageOut(sparedBytes);
+    }
+    return chunk != null && writer.pageOut(chunk.queue, chunk, now);
   }
 
   /** Whether a write has failed since the last call. */
@@ -323,7 +346,10 @@ public final class MessageStore {
     reader.load(queue, position, then);
   }
 
-  /** Loads the messages after a position ahead of their delivery. Cheap if none is paged. */
+  /**
+   * Notes that a queue delivers at a position, and loads the next messages if it delivers fast.
+   * Cheap if none is paged.
+   */
   public void readAhead(QueueMessages queue, long position) {
     reader.readAhead(queue, position);
   }

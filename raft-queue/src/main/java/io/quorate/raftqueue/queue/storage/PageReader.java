@@ -28,15 +28,17 @@ final class PageReader {
 
   private final Pages pages;
   private final Totals totals;
+  private final IdleChunks idle;
   private final Map<ChunkKey, List<Runnable>> waiting = new LinkedHashMap<>();
   private MessageStore.DamageListener listener = (queue, first, positions, failure) -> {};
   private long maxAheadBytes = 1 << 20;
   private long maxReadingBytes = 8 << 20;
   private long largestRead;
 
-  PageReader(Pages pages, Totals totals) {
+  PageReader(Pages pages, Totals totals, IdleChunks idle) {
     this.pages = pages;
     this.totals = totals;
+    this.idle = idle;
   }
 
   void setDamageListener(MessageStore.DamageListener damageListener) {
@@ -71,11 +73,15 @@ final class PageReader {
   /** As {@link MessageStore#readAhead}; does the work once for each chunk. */
   void readAhead(QueueMessages queue, long position) {
     Chunk current = queue.index().find(position);
-    if (current == null || queue.readAheadFrom == current.first || totals.pagedMessages == 0) {
+    if (current == null) {
+      return;
+    }
+    idle.onUsed(current);
+    if (queue.readAheadFrom == current.first || totals.pagedMessages == 0) {
       return;
     }
     queue.readAheadFrom = current.first;
-    long left = maxAheadBytes;
+    long left = idle.beginChunk(queue) ? maxAheadBytes : 0;
     Chunk chunk = queue.index().after(current.first);
     while (chunk != null && left > 0 && totals.readingBytes < maxReadingBytes) {
       left -= chunk.bytes;
@@ -179,6 +185,7 @@ final class PageReader {
     chunk.damaged = false;
     chunk.queue.index().residencyChanged(chunk);
     chunk.queue.addEvictable(chunk.bytes);
+    idle.onUsed(chunk);
     return chunk;
   }
 

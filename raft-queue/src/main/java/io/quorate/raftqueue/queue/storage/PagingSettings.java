@@ -20,8 +20,8 @@ public final class PagingSettings {
           ValueTypes.bytes(0, 1024 * GIB),
           "0",
           "When the messages in a node's memory exceed this size, the node moves messages "
-              + "to page files on disk. It must be less than memory.alarm-bytes. 0 means a "
-              + "quarter of the heap.");
+              + "to page files on disk. A backlog moves there earlier, after a few seconds. The "
+              + "size must be less than memory.alarm-bytes. 0 means a quarter of the heap.");
 
   public static final Setting<Long> STREAM_BYTES =
       GROUP.declare(
@@ -38,7 +38,7 @@ public final class PagingSettings {
           ValueTypes.bytes(64 * KIB, GIB),
           "1MiB",
           "Maximum bytes of each queue's next messages that are read back from disk before "
-              + "consumers need them.");
+              + "consumers need them. A queue with slow consumers does not read ahead.");
 
   public static final Setting<Long> READING_BYTES =
       GROUP.declare(

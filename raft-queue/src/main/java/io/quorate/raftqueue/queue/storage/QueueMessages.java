@@ -39,6 +39,9 @@ public final class QueueMessages {
   /** First position of the chunk after which {@link PageReader#readAhead} has read last. */
   long readAheadFrom = -1;
 
+  /** The sweep of {@link IdleChunks} in which it began to deliver that chunk. */
+  int readAheadSweep;
+
   QueueMessages(
       long queueId, MessageStore store, long nextPosition, ResidentQueues residentQueues) {
     this.residentQueues = residentQueues;
@@ -285,6 +288,8 @@ public final class QueueMessages {
     totals.bytes += size;
     retainMemory(chunk, chunk.slot(position));
     addEvictable(size);
+    chunk.closed = index.size() == 1 && chunk.bytes >= IdleChunks.HEAD_BYTES;
+    store.idle().onAdded(chunk);
   }
 
   /** Adds a chunk of a snapshot, or the copy of a chunk, after the last. */
@@ -307,6 +312,7 @@ public final class QueueMessages {
       retainMemory(chunk, slot);
     }
     addEvictable(chunk.bytes);
+    store.idle().onAdded(chunk);
   }
 
   /**

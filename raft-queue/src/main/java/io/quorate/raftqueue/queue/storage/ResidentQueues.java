@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.storage;
 
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,17 @@ final class ResidentQueues {
       }
     }
     return null;
+  }
+
+  /**
+   * @param bytes a power of two; the action gets the queues that have at least so many in memory
+   */
+  void forEachWith(long bytes, Consumer<QueueMessages> action) {
+    for (int rank = Long.numberOfTrailingZeros(bytes); rank < Long.SIZE; rank++) {
+      for (QueueMessages queue = heads[rank]; queue != null; queue = queue.nextResident) {
+        action.accept(queue);
+      }
+    }
   }
 
   private void link(QueueMessages queue, int rank) {

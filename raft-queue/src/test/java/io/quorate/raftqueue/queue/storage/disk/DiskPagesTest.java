@@ -705,8 +705,9 @@ class DiskPagesTest {
     assertThat(state.store().pageOut(20_000)).isTrue();
     assertThat(state.store().pageOut(20_000)).isTrue();
     assertThat(state.queue(1).messages().get(1)).isNotNull();
-    assertThat(state.queue(1).messages().get(256)).isNotNull();
-    assertThat(state.queue(1).messages().get(257)).isNull();
+    long third = state.queue(1).messages().chunkOf(400); // the first chunk is below 20,000 bytes
+    assertThat(state.queue(1).messages().get(third - 1)).isNotNull();
+    assertThat(state.queue(1).messages().get(third)).isNull();
     assertThat(state.queue(1).messages().get(2_000)).isNotNull();
     assertThat(state.queue(2).messages().get(5)).isNotNull();
   }
