@@ -162,7 +162,7 @@ stop_nodes() {
   done
   say "Stopped node ${running[*]}."
   if [ -d "$data/dist/cache/making" ]; then
-    say "A background process still makes the AOT cache for faster starts. It ends by itself, after a minute on an idle machine."
+    say "A background process still makes the AOT cache for faster starts. It ends by itself, after two minutes on an idle machine."
   fi
 }
 

@@ -32,6 +32,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * One connection that publishes to a queue and consumes from it, with confirms and acks. For one
@@ -45,9 +47,15 @@ final class TrainingClient implements FrameHandler {
   /** Properties with delivery mode 2 alone. */
   private static final byte[] PERSISTENT = {0x10, 0, 2};
 
+  /**
+   * @param window how many messages may wait for their confirms
+   * @param pauseMs after each confirm
+   */
+  record Load(int window, int bodyBytes, int pauseMs) {}
+
   private final int port;
   private final String queue;
-  private final int window;
+  private final Load load;
   private final byte[] body;
   private int frameMax = ProtocolConstants.FRAME_MIN_SIZE;
   private final ByteArrayWriter out = new ByteArrayWriter();
@@ -56,22 +64,19 @@ final class TrainingClient implements FrameHandler {
   private boolean closing;
   private boolean closed;
 
-  /**
-   * @param window how many messages may wait for their confirms
-   */
-  TrainingClient(int port, String queue, int window, int bodyBytes) {
+  TrainingClient(int port, String queue, Load load) {
     this.port = port;
     this.queue = queue;
-    this.window = window;
-    this.body = new byte[bodyBytes];
+    this.load = load;
+    this.body = new byte[load.bodyBytes()];
   }
 
   /**
    * Runs for some time, at least until a confirm, and returns the number of confirmed messages. On
    * a busy machine a confirm can take long, so only {@link TrainingRun} limits the time.
    */
-  long run(Duration load) throws IOException {
-    endNanos = System.nanoTime() + load.toNanos();
+  long run(Duration time) throws IOException {
+    endNanos = System.nanoTime() + time.toNanos();
     FrameDecoder decoder = FrameDecoder.forClient(1 << 20);
     byte[] buffer = new byte[64 << 10];
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
@@ -119,7 +124,7 @@ final class TrainingClient implements FrameHandler {
       send(CHANNEL, new BasicQos(0, PREFETCH, false));
       send(CHANNEL, new BasicConsume(queue, "", false, false, false, false, Map.of()));
     } else if (method instanceof BasicConsumeOk) {
-      publish(window);
+      publish(load.window());
     } else if (method instanceof BasicDeliver delivery) {
       send(CHANNEL, new BasicAck(delivery.deliveryTag(), false));
     } else if (method instanceof BasicAck confirm) {
@@ -133,6 +138,7 @@ final class TrainingClient implements FrameHandler {
     int count = (int) Math.max(0, sequence - confirmed);
     confirmed += count;
     if (System.nanoTime() - endNanos < 0) {
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(load.pauseMs()));
       publish(count);
     } else if (!closing) {
       closing = true;

@@ -26,19 +26,18 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Runs an encrypted cluster under everyday loads for some seconds, so that the JVM records its
- * classes and hot methods for the AOT cache. {@code bin/make-aot-cache} runs it.
+ * Runs an encrypted cluster under everyday loads for a minute, so that the JVM records its classes
+ * and hot methods for the AOT cache. {@code bin/make-aot-cache} runs it.
  */
 final class TrainingRun {
 
   private static final int NODES = 3;
-  private static final Duration LIMIT = Duration.ofMinutes(3);
+  private static final Duration LIMIT = Duration.ofMinutes(4);
 
   /**
    * @param percent of the time
-   * @param window messages that wait for their confirms
    */
-  private record Workload(int percent, int window, int bodyBytes, Client client) {}
+  private record Workload(int percent, Client client, TrainingClient.Load load) {}
 
   private enum Client {
     /** Opens a connection for each message. */
@@ -49,15 +48,27 @@ final class TrainingRun {
     FAR
   }
 
-  /** Bulk comes last: a method's profile ends when it is compiled, and must have all branches. */
+  private static final TrainingClient.Load LIGHT = new TrainingClient.Load(1, 1 << 10, 15);
+  private static final TrainingClient.Load ONE_BY_ONE = new TrainingClient.Load(1, 1 << 10, 0);
+  private static final TrainingClient.Load BULK = new TrainingClient.Load(100, 1 << 10, 0);
+  private static final TrainingClient.Load LARGE = new TrainingClient.Load(10, 64 << 10, 0);
+
+  /**
+   * Most messages come alone. The code for each log entry then runs often enough to reach the
+   * optimizing compiler, and only such methods skip the slow profiling in a node.
+   */
   private static final List<Workload> WORKLOADS =
       List.of(
-          new Workload(15, 1, 1 << 10, Client.RECONNECTING),
-          new Workload(15, 1, 1 << 10, Client.FAR),
-          new Workload(5, 10, 64 << 10, Client.NEAR),
-          new Workload(20, 1, 1 << 10, Client.NEAR),
-          new Workload(15, 100, 1 << 10, Client.FAR),
-          new Workload(30, 100, 1 << 10, Client.NEAR));
+          new Workload(5, Client.RECONNECTING, ONE_BY_ONE),
+          new Workload(10, Client.FAR, LIGHT),
+          new Workload(5, Client.NEAR, LARGE),
+          new Workload(5, Client.FAR, BULK),
+          new Workload(10, Client.NEAR, BULK),
+          new Workload(35, Client.FAR, ONE_BY_ONE),
+          new Workload(30, Client.NEAR, ONE_BY_ONE));
+
+  /** A method's profile ends when it is compiled, so it has to meet each workload early. */
+  private static final int PASSES = 4;
 
   private TrainingRun() {}
 
@@ -89,14 +100,8 @@ final class TrainingRun {
                   .<Callable<NodeAssembly>>map(
                       each -> () -> NodeAssembly.start(each, new CompletableFuture<>()))
                   .toList());
-      for (Workload workload : WORKLOADS) {
-        Duration part = load.multipliedBy(workload.percent()).dividedBy(100);
-        inParallel(
-            threads,
-            IntStream.range(0, NODES)
-                .<Callable<Long>>mapToObj(
-                    i -> () -> run(workload, part, i, nodes.get(i).amqpPort()))
-                .toList());
+      for (int pass = 0; pass < PASSES; pass++) {
+        runWorkloads(threads, nodes, load.dividedBy(PASSES));
       }
       readPage(nodes.get(0), "/health/ready");
       readPage(nodes.get(0), "/metrics");
@@ -107,6 +112,18 @@ final class TrainingRun {
     }
   }
 
+  private static void runWorkloads(ExecutorService threads, List<NodeAssembly> nodes, Duration time)
+      throws InterruptedException, ExecutionException {
+    for (Workload workload : WORKLOADS) {
+      Duration part = time.multipliedBy(workload.percent()).dividedBy(100);
+      inParallel(
+          threads,
+          IntStream.range(0, NODES)
+              .<Callable<Long>>mapToObj(i -> () -> run(workload, part, i, nodes.get(i).amqpPort()))
+              .toList());
+    }
+  }
+
   /** Returns the number of confirmed messages. */
   private static long run(Workload workload, Duration time, int node, int port) throws IOException {
     String queue = "training-" + (workload.client() == Client.FAR ? (node + 1) % NODES : node);
@@ -114,7 +131,7 @@ final class TrainingRun {
     long confirmed = 0;
     do {
       confirmed +=
-          new TrainingClient(port, queue, workload.window(), workload.bodyBytes())
+          new TrainingClient(port, queue, workload.load())
               .run(workload.client() == Client.RECONNECTING ? Duration.ZERO : time);
     } while (System.nanoTime() - endNanos < 0);
     return confirmed;

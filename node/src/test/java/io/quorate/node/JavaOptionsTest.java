@@ -26,6 +26,15 @@ class JavaOptionsTest {
         .containsSubsequence("-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTAdapterCaching");
   }
 
+  @Test
+  void java25ProfilesEarlyWhatTheTrainingRunHasHardlyUsed() throws Exception {
+    Process script = start("512m");
+    List<String> options = List.of(script.inputReader().readLine().split(" "));
+    assertThat(script.waitFor()).isZero();
+    assertThat(options)
+        .containsSubsequence("-XX:+UnlockDiagnosticVMOptions", "-XX:Tier2ProfileDelayFactor=10");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"16m", "512", "2GB", "1.5g", "512Mi"})
   void aHeapThatJavaWouldRefuseIsNamedByItsVariable(String heap) throws Exception {

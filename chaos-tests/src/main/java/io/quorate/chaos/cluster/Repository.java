@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 /** This checkout and the distribution under test. */
 public final class Repository {
 
-  private static final Duration PREPARE_LIMIT = Duration.ofMinutes(5);
+  private static final Duration PREPARE_LIMIT = Duration.ofMinutes(6);
 
   private Repository() {}
 
