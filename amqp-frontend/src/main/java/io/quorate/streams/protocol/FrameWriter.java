@@ -87,7 +87,7 @@ public final class FrameWriter {
     int64(1); // the epoch of the writer, which no client reads
     int64(chunk.firstOffset()).int32(chunk.crc()).int32(chunk.data().size());
     int64(0); // sizes of the trailer and of the Bloom filter
-    out.putBytes(chunk.data().asReadOnlyByteBuffer());
+    chunk.data().asReadOnlyByteBufferList().forEach(out::putBytes); // one buffer would be a copy
     return this;
   }
 
