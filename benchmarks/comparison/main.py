@@ -37,7 +37,7 @@ def main(arguments):
 def _run_options(options):
     if options.list and options.paired:
         for work in paired_works.WORKS:
-            print(f"{work.name:20} {work.title.format_map(vars(options))}")
+            print(f"{work.name:20} {work.describe(vars(options))}")
         return 0
     if options.list:
         for work in WORKLOADS:

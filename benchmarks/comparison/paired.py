@@ -17,7 +17,6 @@ from .paired_works import (
     DRAIN_RATE,
     FAN_OUT,
     FILL_RATE,
-    FIRST_MINUTE,
     IDLE_CPU,
     MQTT,
     RATE,
@@ -86,10 +85,7 @@ class Turns:
         return {"rounds": rounds, "loaded_s": loaded_s, "left_out": left_out}
 
     def _rounds(self, brokers: Sequence[Broker], work: Work) -> list[Round]:
-        count = self.options.rounds
-        if work.name == FIRST_MINUTE:
-            # A JVM compiles what it has run, so the minute is that of a cluster's own turns.
-            count = min(count, max(1, int(60 / (self.options.warm_up + self.options.window * work.windows))))
+        count = work.rounds(vars(self.options))
         rounds = [{broker.name: self.turn(broker, work) for broker in order(brokers, number)} for number in range(count)]
         for broker in brokers:
             if work.has_one_leader() and not broker.moves_leaders and broker.leader_of(work.name) != _leader(broker, work):

@@ -56,7 +56,7 @@ class Row:
         return CONTROL in self.rounds[0] and is_even(ratio(self.rounds, self.key, CONTROL))
 
     def line(self, columns: Sequence[str], mark: str = "") -> str:
-        cells = [self.work.title.format_map(self.results["options"]) + mark, FIGURES[self.key], f"{self.run['loaded_s']:,}"]
+        cells = [self.work.describe(self.results["options"]) + mark, FIGURES[self.key], f"{self.run['loaded_s']:,}"]
         return f"| {' | '.join([*cells, median(self.rounds, self.key, SUBJECT), *map(self._cell, columns)])} |\n"
 
     def _cell(self, name: str) -> str:

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
+from typing import Any
 
 from .summary import BASELINE, NATS, NATS_FORCED
 
@@ -36,6 +37,16 @@ class Work:
     is_elsewhere: bool = False
     warms_up_again: bool = False
 
+    def turn_s(self, options: Mapping[str, Any]) -> float:
+        return options["warm_up"] + options["window"] * self.windows
+
+    def rounds(self, options: Mapping[str, Any]) -> int:
+        """A JVM compiles what it has run, so the first minute is that of a cluster's own turns."""
+        return min(options["rounds"], max(1, int(60 / self.turn_s(options)))) if self.name == FIRST_MINUTE else options["rounds"]
+
+    def describe(self, options: Mapping[str, Any]) -> str:
+        return self.title.format(**options, load_s=round(self.rounds(options) * self.turn_s(options)))
+
     def queue_names(self) -> list[str]:
         """The names of the queues, of the stream, or of MQTT's sessions."""
         count = max(self.queues, self.consumers)
@@ -60,7 +71,7 @@ LARGE = Work("large", "messages of 64 KiB", "-s 65536 -c 50 -A 500", goals={(RAT
 # In the order of a run. The goals of one-by-one and other-node are for the time just after the warm-up. The loads that write most come late, so
 # that the disk is quiet for the others, and the backlog comes last, so that after-load does not count its memory.
 WORKS = (
-    Work(FIRST_MINUTE, "cold: 100 messages per second in the first minute", "-r 100", (CPU, P50, P99), {(P50, BASELINE): 1, (P99, BASELINE): 1},
+    Work(FIRST_MINUTE, "cold: 100 messages per second in the first {load_s} s", "-r 100", (CPU, P50, P99), {(P50, BASELINE): 1, (P99, BASELINE): 1},
          windows=2),
     ONE_BY_ONE,
     ELSEWHERE,

@@ -54,7 +54,7 @@ def _goal(results: Results, work: Work, key: str, name: str) -> float | None:
 
 def render_run(results: Results, run: Results) -> str:
     work = named(run["workload"])
-    head = f"{work.name}: {work.title.format_map(results['options'])}"
+    head = f"{work.name}: {work.describe(results['options'])}"
     if "error" in run:
         return f"{head}\n  failed: {run['error']}"
     rounds = run["rounds"]
