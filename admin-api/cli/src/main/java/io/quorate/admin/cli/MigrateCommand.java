@@ -312,9 +312,9 @@ final class MigrateCommand extends CommandGroup {
         .left("BRIDGE", MigratedQueue::getDirection)
         .right("MOVED", MigratedQueue::getMoved)
         .right("IN RABBITMQ", queue -> isRead ? queue.getRabbitmq().getMessages() : "-")
-        .right("CONSUMERS", queue -> isRead ? queue.getRabbitmq().getConsumers() : "-")
+        .right("RABBITMQ CONSUMERS", queue -> isRead ? queue.getRabbitmq().getConsumers() : "-")
         .right("IN QUORATE", queue -> queue.getQuorate().getMessages())
-        .right("CONSUMERS", queue -> queue.getQuorate().getConsumers())
+        .right("QUORATE CONSUMERS", queue -> queue.getQuorate().getConsumers())
         .print(out);
   }
 

@@ -225,7 +225,9 @@ final class Checklist {
         "not_monitored",
         Severity.WARNING,
         "nothing has lately read the metrics of these nodes, so no alert would tell of a problem",
-        "Let Prometheus scrape /metrics at the port http.port, with deploy/monitoring/alerts.yaml.");
+        "Let Prometheus scrape /metrics at the port http.port, and load Quorate's alerts.yaml. The"
+            + " Debian package has it in /opt/quorate/monitoring, and the sources in"
+            + " deploy/monitoring.");
     if (!facts.hasBackup()) {
       add(
           "no_backup",
