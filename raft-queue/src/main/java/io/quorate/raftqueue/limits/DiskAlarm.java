@@ -116,12 +116,16 @@ public final class DiskAlarm {
 
   /** What can be stored until the alarm turns on, as of the last check. */
   public long bytesUntilAlarm() {
-    return Math.max(0, unreserved(freeBytes) - limitBytes.getAsLong());
+    return Math.max(0, untilAlarm(freeBytes));
   }
 
   /** As {@link #bytesUntilAlarm}, as of now, and negative beyond the limit. Asks the disk. */
   public long measureBytesUntilAlarm() {
-    return unreserved(usableBytes.getAsLong()) - limitBytes.getAsLong();
+    return untilAlarm(usableBytes.getAsLong());
+  }
+
+  private long untilAlarm(long free) {
+    return unreserved(free) - limitBytes.getAsLong();
   }
 
   /**
@@ -129,12 +133,16 @@ public final class DiskAlarm {
    * since it frees the old log when it ends, but it leaves room for the logs of other groups.
    */
   public long roomForCopies() {
-    return unreserved(freeBytes) - limitBytes.getAsLong() / 4;
+    return forCopies(freeBytes);
   }
 
   /** As {@link #roomForCopies}, as of now. Asks the disk. */
   public long measureRoomForCopies() {
-    return unreserved(usableBytes.getAsLong()) - limitBytes.getAsLong() / 4;
+    return forCopies(usableBytes.getAsLong());
+  }
+
+  private long forCopies(long free) {
+    return unreserved(free) - limitBytes.getAsLong() / 4;
   }
 
   /** Free space at the last check; -1 before the first. */
