@@ -8,17 +8,17 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** What the processes of a cluster take of the machine's memory, as the kernel counts it. */
-final class Memory {
+public final class Memory {
 
   private Memory() {}
 
   /** The most that a node has had resident since its start, in MiB. */
-  static long peakMiB(Cluster cluster, int node) {
+  public static long peakMiB(Cluster cluster, int node) {
     return kib(cluster, node, "VmHWM:") / 1024;
   }
 
   /** What a node has resident now, in KiB. */
-  static long nowKib(Cluster cluster, int node) {
+  public static long nowKib(Cluster cluster, int node) {
     return kib(cluster, node, "VmRSS:");
   }
 
