@@ -450,6 +450,22 @@ class QuorateTest {
   }
 
   @Test
+  void queueListNamesTheQueuesThatItsFilterCannotJudge() {
+    cluster.state.stop(2);
+    for (String output : new String[] {"table", "json"}) {
+      Result result =
+          cluster.quorateAt(1, "queue", "list", "--filter", "ready>0", "--output", output);
+      assertThat(result.code()).isZero();
+      assertThat(result.out()).doesNotContain("orders");
+      assertThat(result.err())
+          .isEqualTo(
+              "quorate: the list may be incomplete, since queue 'orders' has no counts:"
+                  + " shard 1 has no leader\n");
+    }
+    assertThat(cluster.quorateAt(1, "queue", "list", "--filter", "mail ready>0").err()).isEmpty();
+  }
+
+  @Test
   void queueListNamesASilentLeaderOnce() {
     cluster.state.declare("/", "returns", 1);
     cluster.state.freeze(2);

@@ -84,8 +84,17 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
     return services
         .stats()
         .of(page.select(services.queuesVisibleTo(call.user()), filter, response), call.statsMs())
-        .thenApply(found -> found.stream().filter(filter::matches).map(this::toMessage).toList())
-        .thenApply(queues -> response.addAllQueues(queues).build());
+        .thenApply(
+            found -> {
+              for (QueueStatsCollector.Figures queue : found) {
+                if (filter.matches(queue)) {
+                  response.addQueues(toMessage(queue));
+                } else if (filter.isUndecided(queue)) {
+                  response.addUndecidedQueues(toMessage(queue));
+                }
+              }
+              return response.build();
+            });
   }
 
   @Override

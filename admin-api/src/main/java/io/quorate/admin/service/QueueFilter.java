@@ -63,7 +63,8 @@ public final class QueueFilter {
   private final Catalog catalog;
   private final QueueProblems problems;
   private final List<Predicate<QueueDefinition>> definitions = new ArrayList<>();
-  private final List<Predicate<Figures>> figures = new ArrayList<>();
+  private final List<Predicate<Figures>> states = new ArrayList<>();
+  private final List<Predicate<QueueStats>> figures = new ArrayList<>();
 
   private boolean isForInternal;
 
@@ -131,11 +132,7 @@ public final class QueueFilter {
           Reason.COMMAND_INVALID,
           "invalid filter '%s': expected a number, got '%s'".formatted(word, value));
     }
-    figures.add(
-        queue -> {
-          QueueStats stats = queue.stats();
-          return stats != null && isTrue(figure.applyAsDouble(stats), operator, wanted);
-        });
+    figures.add(stats -> isTrue(figure.applyAsDouble(stats), operator, wanted));
   }
 
   private static boolean isTrue(double number, String operator, double wanted) {
@@ -167,12 +164,12 @@ public final class QueueFilter {
             "invalid filter '%s': expected down, paused or running, got '%s'"
                 .formatted(word, value));
       }
-      figures.add(queue -> queue.state().equals(value) == isWanted);
+      states.add(queue -> queue.state().equals(value) == isWanted);
       return;
     }
     if (field.equals("problem")) {
       boolean isYes = isFirst(word, value, "yes", "no");
-      figures.add(queue -> (queue.problems(problems).isEmpty() != isYes) == isWanted);
+      states.add(queue -> (queue.problems(problems).isEmpty() != isYes) == isWanted);
       return;
     }
     Function<QueueDefinition, @Nullable String> text =
@@ -218,11 +215,22 @@ public final class QueueFilter {
 
   /** Whether the statistics of queues are needed too. */
   public boolean needsFigures() {
-    return !figures.isEmpty();
+    return !figures.isEmpty() || !states.isEmpty();
   }
 
   /** Whether the statistics of a queue are as wanted. */
   public boolean matches(Figures queue) {
-    return figures.stream().allMatch(condition -> condition.test(queue));
+    QueueStats stats = queue.stats();
+    return hasWantedState(queue)
+        && figures.stream().allMatch(condition -> stats != null && condition.test(stats));
+  }
+
+  /** Whether a queue fails to match only because its statistics are unknown. */
+  public boolean isUndecided(Figures queue) {
+    return queue.stats() == null && !figures.isEmpty() && hasWantedState(queue);
+  }
+
+  private boolean hasWantedState(Figures queue) {
+    return states.stream().allMatch(condition -> condition.test(queue));
   }
 }

@@ -88,6 +88,15 @@ class QueueFilterTest {
     assertThat(matches("state:down", null)).isTrue();
   }
 
+  @Test
+  void aQueueIsUndecidedIfOnlyItsUnknownFiguresKeepItOut() {
+    Figures silent = new Figures(QUEUE, 1, null, "");
+    assertThat(parse("ready>0").isUndecided(silent)).isTrue();
+    assertThat(parse("ready>0 state:running").isUndecided(silent)).isFalse();
+    assertThat(parse("state:down").isUndecided(silent)).isFalse();
+    assertThat(parse("ready>1000").isUndecided(new Figures(QUEUE, 1, STATS, ""))).isFalse();
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -93,19 +93,22 @@ final class QueueCommand extends CommandGroup {
       spec.commandLine().getOut().flush(); // or the table would follow the notes
       QueueText.explainDashes(queues.list()).forEach(root::printNote);
     }
+    QueueText.explainOmissions(queues.undecided()).forEach(root::printNote);
     if (queues.isTruncated()) {
       root.printNote("the list is truncated after " + limit + " queues; raise --limit");
     }
   }
 
   /**
+   * @param undecided those that may match the filter, but have no counts
    * @param isTruncated whether there are more
    */
-  record Queues(List<Queue> list, boolean isTruncated) {}
+  record Queues(List<Queue> list, List<Queue> undecided, boolean isTruncated) {}
 
   /** Reads all pages. */
   static Queues read(Quorate root, String vhost, String match, String filter, int limit) {
     List<Queue> queues = new ArrayList<>();
+    List<Queue> undecided = new ArrayList<>();
     String token = "";
     try (AdminClient client = root.connect()) {
       do {
@@ -119,10 +122,11 @@ final class QueueCommand extends CommandGroup {
                 .build();
         ListQueuesResponse page = client.call(QueueServiceGrpc.getListQueuesMethod(), request);
         queues.addAll(page.getQueuesList());
+        undecided.addAll(page.getUndecidedQueuesList());
         token = page.getNextPageToken();
       } while (!token.isEmpty() && queues.size() < limit);
     }
-    return new Queues(queues, !token.isEmpty());
+    return new Queues(queues, undecided, !token.isEmpty());
   }
 
   /** All that a queue has. */

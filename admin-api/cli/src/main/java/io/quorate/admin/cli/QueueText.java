@@ -47,6 +47,13 @@ final class QueueText {
         .toList();
   }
 
+  /** Names the queues that a filter has left out because they have no counts. */
+  static List<String> explainOmissions(List<Queue> undecided) {
+    return explainDashes(undecided).stream()
+        .map(reason -> "the list may be incomplete, since " + reason)
+        .toList();
+  }
+
   private static String whyNoCounts(List<Queue> alike) {
     Queue first = alike.get(0);
     return "queue '%s' has no counts: %s".formatted(first.getName(), first.getStatsError())
