@@ -87,7 +87,7 @@ def _await_replicas(cluster, expected_bytes):
     ended = time.monotonic()
     while time.monotonic() - ended < PLANNING_S:
         told = cluster.cli("cluster", "status")
-        if "Moving:" in told or "catch up" in told:
+        if "Moving:" in told or "catches up" in told:
             ended = time.monotonic()
         time.sleep(1)
     received = sum(file.stat().st_size for file in (cluster.directory / "node-4").rglob("*") if file.is_file())

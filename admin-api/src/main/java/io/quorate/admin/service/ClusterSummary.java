@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 
 /** Sums up the state of all nodes and Raft groups. */
@@ -268,7 +269,7 @@ public final class ClusterSummary {
    * @param silent nodes that are a problem of their own: a group that works without their replicas
    *     needs no further one
    */
-  private static void addHealth(
+  private void addHealth(
       Shard group, Set<Integer> silent, GetStatusResponse.Builder response, List<Problem> named) {
     if (group.getId() == GroupViews.CATALOG && group.hasLeader()) {
       response.setCatalogLeader(group.getLeader());
@@ -311,12 +312,31 @@ public final class ClusterSummary {
             .map(Replica::getNode)
             .toList();
     if (!behind.isEmpty()) {
-      addFailure(
-          named,
-          Kind.REPLICA_CATCHING_UP,
-          group,
-          name + " is degraded: " + replicas(behind, "catches", "catch") + " up");
+      String text = describeBehind(group, behind, node -> status.isSittingOut(node, group.getId()));
+      addFailure(named, Kind.REPLICA_CATCHING_UP, group, name + " is degraded: " + text);
     }
+  }
+
+  /** Says of each replica that is behind whether it catches up, and what it has left to do. */
+  static String describeBehind(Shard group, List<Integer> nodes, IntPredicate isSittingOut) {
+    return group.getReplicasList().stream()
+        .filter(replica -> nodes.contains(replica.getNode()))
+        .map(
+            replica ->
+                "its replica on node %d %s"
+                    .formatted(replica.getNode(), describeWork(group, replica, isSittingOut)))
+        .collect(Collectors.joining("; "));
+  }
+
+  private static String describeWork(Shard group, Replica replica, IntPredicate isSittingOut) {
+    if (isSittingOut.test(replica.getNode())) {
+      return "is behind, and takes no part";
+    }
+    if (group.getCopiesList().stream().anyMatch(copy -> copy.getNode() == replica.getNode())) {
+      return "catches up from a copy";
+    }
+    return "catches up, with %d log entries left to apply"
+        .formatted(group.getCommitIndex() - replica.getAppliedIndex());
   }
 
   /** The subject of a sentence, and its verb. */

@@ -3,6 +3,7 @@ package io.quorate.admin.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.admin.v1.Shard;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ClusterSummaryTest {
@@ -16,5 +17,21 @@ class ClusterSummaryTest {
     assertThat(ClusterSummary.missingShare(shard.build(), 2)).isEqualTo(1);
     assertThat(ClusterSummary.missingShare(shard.build(), 3)).isEqualTo(0.25);
     assertThat(ClusterSummary.missingShare(shard.build(), 4)).isEqualTo(1);
+  }
+
+  @Test
+  void aReplicaThatIsBehindShowsWhatItHasLeftToDo() {
+    Shard.Builder shard = Shard.newBuilder().setCommitIndex(9_000);
+    shard.addReplicasBuilder().setNode(1).setAppliedIndex(9_000);
+    shard.addReplicasBuilder().setNode(2).setAppliedIndex(4_000);
+    List<Integer> behind = List.of(2);
+
+    assertThat(ClusterSummary.describeBehind(shard.build(), behind, node -> false))
+        .isEqualTo("its replica on node 2 catches up, with 5000 log entries left to apply");
+    assertThat(ClusterSummary.describeBehind(shard.build(), behind, node -> true))
+        .isEqualTo("its replica on node 2 is behind, and takes no part");
+    shard.addCopiesBuilder().setNode(2);
+    assertThat(ClusterSummary.describeBehind(shard.build(), behind, node -> false))
+        .isEqualTo("its replica on node 2 catches up from a copy");
   }
 }

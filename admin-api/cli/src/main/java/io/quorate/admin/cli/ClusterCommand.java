@@ -124,10 +124,15 @@ final class ClusterCommand extends CommandGroup {
                 queue.getReason()));
   }
 
-  private static String describe(Copy copy) {
+  static String describe(Copy copy) {
     String what = "%s to node %d".formatted(ShardCommand.name(copy.getShard()), copy.getNode());
     if (!copy.getWaits().isEmpty()) {
       return what + ": waits, since " + Table.printable(copy.getWaits());
+    }
+    if (copy.getTotalBytes() > 0 && copy.getSentBytes() >= copy.getTotalBytes()) {
+      // Comparing or installing takes a time that the rate does not predict.
+      return "%s: the node processes the %d MiB that have arrived"
+          .formatted(what, copy.getSentBytes() >> 20);
     }
     long rate = copy.getBytesPerSecond();
     return copy.getTotalBytes() == 0

@@ -140,6 +140,12 @@ final class SnapshotGate {
     round = null;
   }
 
+  /** Returns whether the follower has fetched the snapshot, and has only to install it. */
+  boolean isCopyFetched() {
+    Round current = round;
+    return current != null && current.progress.isDone() && current.prelude.bringsSnapshot();
+  }
+
   boolean isHolding() {
     return round != null;
   }

@@ -248,7 +248,7 @@ public final class StreamLogAppender extends LogAppenderBase
   /** The snapshot that this appender is sending; null for none. Any thread. */
   ClusterStatus.@Nullable Copy copy() {
     SnapshotTransfer current = transfer;
-    return current == null ? gate.progress() : current.progress();
+    return current == null || gate.isCopyFetched() ? gate.progress() : current.progress();
   }
 
   private void send(LeaderStream current) throws IOException, InterruptedException {
