@@ -127,32 +127,38 @@ public final class ClusterSummary {
       for (Shard shard : all) {
         for (int node : outcome.shards().getOrDefault(shard.getId(), List.of())) {
           if (status.isReachable(node) && !status.hasData(node, shard.getId())) {
+            long missing = countMissingBytes(shard, node, status.shardBytes(shard.getId()));
             response
                 .setReplicasToCopy(response.getReplicasToCopy() + 1)
-                .setBytesToCopy(response.getBytesToCopy() + countMissingBytes(shard, node));
+                .setBytesToCopy(response.getBytesToCopy() + missing);
           }
         }
       }
     }
   }
 
-  private long countMissingBytes(Shard shard, int node) {
+  /** Until a node has found out which messages it lacks, the total of its copy leaves them out. */
+  static long countMissingBytes(Shard shard, int node, long shardBytes) {
+    long estimate = (long) (shardBytes * missingShare(shard, node));
     return shard.getCopiesList().stream()
-        .filter(copy -> copy.getNode() == node && copy.getTotalBytes() > 0)
-        .mapToLong(copy -> Math.max(0, copy.getTotalBytes() - copy.getSentBytes()))
+        .filter(copy -> copy.getNode() == node)
+        .mapToLong(copy -> Math.max(estimate, copy.getTotalBytes()) - copy.getSentBytes())
+        .map(bytes -> Math.max(0, bytes))
         .findFirst()
-        .orElseGet(() -> (long) (status.shardBytes(shard.getId()) * missingShare(shard, node)));
+        .orElse(estimate);
   }
 
-  /** Returns which part of the log a replica has yet to apply, which is little after a snapshot. */
+  /** Returns which part of the log a replica has yet to receive. It may have applied less. */
   static double missingShare(Shard shard, int node) {
     long committed = 1;
-    long applied = 0;
+    long held = 0;
     for (Replica replica : shard.getReplicasList()) {
       committed = Math.max(committed, replica.getCommitIndex());
-      applied = replica.getNode() == node ? Math.max(0, replica.getAppliedIndex()) : applied;
+      if (replica.getNode() == node) {
+        held = Math.max(0, Math.max(replica.getCommitIndex(), replica.getAppliedIndex()));
+      }
     }
-    return Math.max(0, 1 - (double) applied / committed);
+    return Math.max(0, 1 - (double) held / committed);
   }
 
   /** Whoever may read the status may see all queues, but the health pages are open to everyone. */

@@ -2,6 +2,8 @@ package io.quorate.admin.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.admin.v1.Copy;
+import io.quorate.admin.v1.Replica;
 import io.quorate.admin.v1.Shard;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -33,5 +35,22 @@ class ClusterSummaryTest {
     shard.addCopiesBuilder().setNode(2);
     assertThat(ClusterSummary.describeBehind(shard.build(), behind, node -> false))
         .isEqualTo("its replica on node 2 catches up from a copy");
+  }
+
+  @Test
+  void theMissingBytesFallThroughAllStepsOfACopy() {
+    Shard.Builder shard = Shard.newBuilder();
+    shard.addReplicasBuilder().setNode(1).setCommitIndex(1_000).setAppliedIndex(1_000);
+    Replica.Builder empty = shard.addReplicasBuilder().setNode(2).setCommitIndex(-1);
+    assertThat(ClusterSummary.countMissingBytes(shard.build(), 2, 900)).isEqualTo(900);
+
+    Copy.Builder copy = shard.addCopiesBuilder().setNode(2).setTotalBytes(50).setSentBytes(50);
+    assertThat(ClusterSummary.countMissingBytes(shard.build(), 2, 900)).isEqualTo(850);
+    copy.setTotalBytes(920).setSentBytes(400);
+    assertThat(ClusterSummary.countMissingBytes(shard.build(), 2, 900)).isEqualTo(520);
+
+    shard.clearCopies();
+    empty.setCommitIndex(1_000); // the copy is installed, but not loaded yet
+    assertThat(ClusterSummary.countMissingBytes(shard.build(), 2, 900)).isZero();
   }
 }
