@@ -47,6 +47,9 @@ public final class PeerLink implements AutoCloseable {
   private static final int RECONNECT_MS = 100;
   private static final int RECONNECT_MAX_MS = 1_000;
 
+  /** For so long a pending refusal is a usual step of a start with an empty data directory. */
+  private static final long PENDING_NANOS = TimeUnit.SECONDS.toNanos(10);
+
   /** Numbers the connections, so that the other node can tell a late one from its successor. */
   private static final AtomicLong CONNECTIONS = new AtomicLong();
 
@@ -83,6 +86,8 @@ public final class PeerLink implements AutoCloseable {
   private Route route;
   private int backoffMs = RECONNECT_MS;
   private boolean reconnecting;
+  private long refusedNanos;
+  private boolean isRefusalLogged;
 
   /** Why the last connection was refused, by either side. */
   private volatile @Nullable String refusal;
@@ -331,12 +336,14 @@ public final class PeerLink implements AutoCloseable {
   private void streamOpened(Stream current, Hello hello) {
     LinkIdentity.Mismatch found = identity.findMismatch(hello, node, listener);
     String mismatch = found == null ? null : found.reason();
+    boolean isPending = false;
     if (mismatch == null) {
       ProcessRefusal refused = listener.guard().check(hello, true);
       mismatch = refused == null ? null : refused.getReason();
+      isPending = refused != null && refused.getIsPending();
     }
     if (mismatch != null) {
-      noteRefusal(mismatch);
+      noteRefusal(mismatch, isPending);
       current.fail(mismatch);
     } else if (hello.getLevel() > 0 && !Release.THIS.supports(hello.getLevel())) {
       listener.releaseRefused(
@@ -362,9 +369,15 @@ public final class PeerLink implements AutoCloseable {
     }
   }
 
-  private void noteRefusal(String reason) {
+  private void noteRefusal(String reason, boolean isPending) {
+    long now = System.nanoTime();
     if (!reason.equals(refusal)) {
       refusal = reason;
+      refusedNanos = now;
+      isRefusalLogged = false;
+    }
+    if (!isRefusalLogged && (!isPending || now - refusedNanos > PENDING_NANOS)) {
+      isRefusalLogged = true;
       LOG.warn("link to node {} at {} closed: {}", node, address(), reason);
     }
   }
@@ -526,7 +539,7 @@ public final class PeerLink implements AutoCloseable {
     public void failed(Throwable cause) {
       String wrongKey = NodeTls.findWrongKey(cause);
       if (wrongKey != null) {
-        noteRefusal(wrongKey);
+        noteRefusal(wrongKey, false);
       }
     }
   }

@@ -24,6 +24,7 @@ public final class RecordingListener implements LinkListener {
   volatile Supplier<Ping> ping = Ping::getDefaultInstance;
   volatile int level = 1;
   volatile String clusterId = "";
+  volatile LinkGuard guard = LinkGuard.NONE;
   private final CompletableFuture<InboundLink> inbound = new CompletableFuture<>();
 
   public void await(String event) throws InterruptedException {
@@ -93,6 +94,11 @@ public final class RecordingListener implements LinkListener {
   @Override
   public int level() {
     return level;
+  }
+
+  @Override
+  public LinkGuard guard() {
+    return guard;
   }
 
   @Override

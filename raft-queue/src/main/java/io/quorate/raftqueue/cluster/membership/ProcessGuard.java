@@ -236,6 +236,7 @@ public final class ProcessGuard implements LinkGuard, RequestGuard, Problem.Sour
     return refusal(
             "node %d has a new data directory, and has not answered at %s yet. If this lasts, check its node.id and bind.host"
                 .formatted(node, other.getAddress()))
+        .setIsPending(true)
         .build();
   }
 
