@@ -2,7 +2,6 @@ import { useState } from 'preact/hooks'
 import { type Page, call, get, path, query, useFigures } from './api'
 import { bytes, count, plural } from './format'
 import { Choice, Dialog, Form, Problem, Question, Section, Table, Text } from './parts'
-import { type Entry, TRASH } from './trash'
 import { offerUndo } from './undo'
 
 interface User {
@@ -122,11 +121,9 @@ const quotaText = ({ max_bytes, used_bytes }: Vhost) => (max_bytes === undefined
 function VhostDeletion({ vhost, onClose }: { vhost: string; onClose: () => void }) {
   const queues = useFigures<Page<unknown>>(`queues/${path(vhost)}?page=1&page_size=1&columns=name`).value
   const remove = async () => {
-    const entries = async () => (await get<{ entries: Entry[] }>(TRASH + query({ vhost }))).entries.map((one) => one.id)
-    const earlier = new Set(await entries())
-    await call('DELETE', 'vhosts/' + path(vhost))
-    const added = (await entries()).filter((id) => !earlier.has(id))
-    offerUndo(`Deleted virtual host ${vhost}. Only its queues with messages can return.`, added.map((entry) => ({ entry, obstacle: '' })))
+    const { entries, obstacle } = await call<{ entries: string[]; obstacle: string }>('DELETE', `vhosts/${path(vhost)}?offer-undo=true`)
+    const text = `Deleted virtual host ${vhost}. Only its queues with messages can return. If you have an export of its definitions, import it first, so that their bindings return too.`
+    offerUndo(text, entries.map((entry) => ({ entry, obstacle })))
   }
   return (
     <Question title={`Delete virtual host ${vhost}?`} submit="Delete" action={remove} onClose={onClose}>

@@ -63,7 +63,7 @@ export function save(content: Blob, name: string) {
 const AT_ONCE = 6
 
 /** Does something with each item, and says what has failed. An item that is gone needs nothing. */
-export async function forEach<T>(items: T[], nameOf: (item: T) => string, action: (item: T) => Promise<unknown>) {
+export async function forEach<T>(items: T[], nameOf: (item: T) => string, action: (item: T) => Promise<unknown>, atOnce = AT_ONCE) {
   const left = [...items].reverse()
   const failed: string[] = []
   const work = async () => {
@@ -72,7 +72,7 @@ export async function forEach<T>(items: T[], nameOf: (item: T) => string, action
       await action(item).catch((error: ApiError) => error.status === 404 || failed.push(`${nameOf(item)}: ${error.message}`))
     }
   }
-  await Promise.all(Array.from({ length: AT_ONCE }, work))
+  await Promise.all(Array.from({ length: atOnce }, work))
   if (failed.length > 0) {
     throw new Error(`${failed.length} of ${items.length} failed. ${failed.slice(0, 5).join(' ')}`)
   }

@@ -48,7 +48,8 @@ function Undo({ offer }: { offer: Offer }) {
   const [warnings, setWarnings] = useState<string[]>()
   const undo = async () => {
     const texts: string[] = []
-    await forEach(offer.ids, (id) => `Entry ${id}`, async (id) => texts.push(await restore(id)))
+    // one after another, because the first may create the virtual host and grant the permissions that the others need
+    await forEach(offer.ids, (id) => `Entry ${id}`, async (id) => texts.push(await restore(id)), 1)
     setWarnings(texts.filter(Boolean))
   }
   if (warnings) {

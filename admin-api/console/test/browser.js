@@ -474,6 +474,22 @@ await text('1 queue')
 await button('Delete').click()
 await page.getByRole('link', { name: 'console', exact: true }).waitFor({ state: 'detached' })
 
+// ---- the deletion of a virtual host is undone with all its queues, and without an earlier purge
+const shop = 'console.shop'
+await api('PUT', `vhosts/${shop}`, {})
+for (let i = 0; i < 9; i++) {
+  await api('PUT', `queues/${shop}/cart.${i}`, { durable: true })
+  await api('POST', `exchanges/${shop}/amq.default/publish`, { routing_key: `cart.${i}`, properties: {}, payload: 'item', payload_encoding: 'string' })
+}
+await api('DELETE', `queues/${shop}/cart.0/contents`)
+await button(`Delete … ${shop}`).click()
+await button('Delete').click()
+await button('Undo').waitFor()
+await button('Undo').click()
+await text('Restored 8 of 8 messages.')
+await button('Dismiss').click()
+await api('DELETE', `vhosts/${shop}?forever=true`)
+
 // ---- a long list has its rows where one scrolls to; many queues are deleted in one step
 await open('Queues')
 for (let i = 100; i < 250; i += 10) {

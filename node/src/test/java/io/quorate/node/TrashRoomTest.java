@@ -59,6 +59,18 @@ class TrashRoomTest extends ThreeNodeFixture {
   }
 
   @Test
+  void theHttpApiSaysWhyTheDeletionOfAVirtualHostIsFinal() throws Exception {
+    quorate.succeed("vhost add depot");
+    quorate.succeed("queue declare --vhost depot parcels");
+    quorate.succeed("message publish --vhost depot parcels item");
+
+    fillDisk();
+
+    awaitOutput("vhost delete depot --plan", "for ever, because " + LOW);
+    assertThat(api.succeed("DELETE", "vhosts/depot?offer-undo=true", "")).contains(LOW);
+  }
+
+  @Test
   void theDeletionOfAVirtualHostIsAnnouncedAsFinal() {
     quorate.succeed("vhost add shop");
     quorate.succeed("queue declare --vhost shop carts");

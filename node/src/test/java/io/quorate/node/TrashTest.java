@@ -306,6 +306,21 @@ class TrashTest extends ThreeNodeFixture {
   }
 
   @Test
+  void theDeletionOfAVirtualHostNamesOnlyItsOwnEntries() throws Exception {
+    quorate.succeed("vhost add depot");
+    for (String queue : List.of("parcels", "returns")) {
+      quorate.succeed("queue declare --vhost depot " + queue);
+      quorate.succeed("message publish --vhost depot " + queue + " item");
+    }
+    quorate.succeed("queue purge --vhost depot returns");
+
+    String offer = api.succeed("DELETE", "vhosts/depot?offer-undo=true", "");
+
+    String id = entries("parcels").get(0).get("id").getAsString();
+    assertThat(offer).contains("\"entries\":[\"" + id + "\"]", "\"obstacle\":\"\"");
+  }
+
+  @Test
   void aNewVirtualHostInheritsNothing() throws Exception {
     quorate.succeed("vhost add shop");
     for (String queue : List.of("carts", "bills")) {

@@ -356,7 +356,7 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
 
   private static DeleteVhostResponse withUndo(
       DeleteVhostResponse.Builder response, Undo.OfVhost undo) {
-    return response.setTrashEntries(undo.entries()).setUndoObstacle(undo.obstacle()).build();
+    return response.setTrashEntries(undo.entries().size()).setUndoObstacle(undo.obstacle()).build();
   }
 
   private CompletableFuture<DeleteVhostResponse> describe(

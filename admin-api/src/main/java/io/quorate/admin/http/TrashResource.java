@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 record TrashResource(Services services) implements Routes.Resource {
 
   static final String FOREVER = "forever boolean";
+  static final String OFFER_UNDO = "offer-undo boolean";
 
   /** See {@link TrashEntry}. */
   record TrashEntryView(
@@ -95,7 +96,7 @@ record TrashResource(Services services) implements Routes.Resource {
   static void addRemoval(
       Routes.Route route, boolean isPurge, Function<Call, CompletableFuture<Long>> removal) {
     route
-        .query(FOREVER, "offer-undo boolean")
+        .query(FOREVER, OFFER_UNDO)
         .reply(
             Map.of(204, Schema.NONE, 200, Schema.of(UndoView.class)),
             call -> {

@@ -1,10 +1,12 @@
 package io.quorate.admin.http;
 
 import io.quorate.admin.definitions.VhostItem;
+import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.Accounts;
 import io.quorate.admin.service.Json;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.service.trash.Undo;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import java.util.List;
@@ -40,6 +42,9 @@ record VhostResource(Services services) implements Routes.Resource {
   /** Of a virtual host or of a user. */
   record LimitsView(@Nullable String vhost, @Nullable String user, Map<String, Long> value) {}
 
+  /** See {@link Undo.OfVhost}. */
+  record VhostUndoView(List<String> entries, String obstacle) {}
+
   @Override
   public void addTo(Routes routes) {
     routes
@@ -65,8 +70,8 @@ record VhostResource(Services services) implements Routes.Resource {
             "/vhosts/:name",
             Operation.DELETE_VHOST,
             "deletes a virtual host with all that is in it")
-        .query(TrashResource.FOREVER)
-        .done(this::delete);
+        .query(TrashResource.FOREVER, TrashResource.OFFER_UNDO)
+        .reply(Map.of(204, Schema.NONE, 200, Schema.of(VhostUndoView.class)), this::delete);
     String protection = "/vhosts/:vhost/deletion/protection";
     routes
         .post(protection, Operation.PUT_VHOST, "protects a virtual host from deletion")
@@ -140,13 +145,23 @@ record VhostResource(Services services) implements Routes.Resource {
                     .withTracing(call.body().flag("tracing", old.isTracing())));
   }
 
-  private CompletableFuture<?> delete(Call call) {
+  private CompletableFuture<Reply> delete(Call call) {
     return find(call, call.path("name"))
         .thenCompose(
             vhost ->
                 services
                     .accounts()
-                    .deleteVhost(call.user(), vhost.name(), false, call.flag("forever")));
+                    .deleteVhost(call.user(), vhost.name(), false, call.flag("forever"))
+                    .thenCompose(done -> replyToDeletion(call, vhost)));
+  }
+
+  /** Replies as RabbitMQ does, unless the caller asks how to undo the deletion. */
+  private CompletableFuture<Reply> replyToDeletion(Call call, VhostDefinition deleted) {
+    if (!call.flag("offer-undo")) {
+      return CompletableFuture.completedFuture(Reply.NO_CONTENT);
+    }
+    return Undo.findOfVhost(services.broker().trash(), deleted, call.statsMs())
+        .thenApply(undo -> Reply.ok(new VhostUndoView(undo.entries(), undo.obstacle())));
   }
 
   private CompletableFuture<?> protect(Call call, boolean isProtected) {

@@ -86,10 +86,10 @@ public record Undo(String entry, String obstacle) {
   /**
    * Whether the deletion of a virtual host can be undone.
    *
-   * @param entries how many it has left in the trash
+   * @param entries the ids of those that it has left in the trash
    * @param obstacle why not all of its messages can return; else empty
    */
-  public record OfVhost(int entries, String obstacle) {}
+  public record OfVhost(List<String> entries, String obstacle) {}
 
   /** What to expect if a virtual host with these queues is deleted. */
   public static OfVhost ofVhostPlan(Trash trash, List<QueueStatsCollector.Figures> queues) {
@@ -106,7 +106,7 @@ public record Undo(String entry, String obstacle) {
         }
       }
     }
-    return new OfVhost(0, Objects.requireNonNullElse(trash.whyNoRoom(sizes), obstacle));
+    return new OfVhost(List.of(), Objects.requireNonNullElse(trash.whyNoRoom(sizes), obstacle));
   }
 
   /** Finds the entries that the deletion of a virtual host has left. */
@@ -121,7 +121,8 @@ public record Undo(String entry, String obstacle) {
                       .filter(entry -> entry.vhostId() == deleted.id())
                       .filter(entry -> entry.cause() == TrashEntry.Cause.VHOST_DELETED)
                       .toList();
-              return new OfVhost(left.size(), Objects.requireNonNullElse(whyLost(trash, left), ""));
+              List<String> ids = left.stream().map(entry -> entry.id().toString()).toList();
+              return new OfVhost(ids, Objects.requireNonNullElse(whyLost(trash, left), ""));
             });
   }
 }
