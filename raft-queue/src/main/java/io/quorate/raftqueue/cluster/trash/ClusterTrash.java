@@ -68,7 +68,8 @@ public final class ClusterTrash implements Trash, AutoCloseable {
   public void tick() {
     if (labels.isSupported()) {
       keeper.tick();
-      rooms.put(node.config().nodeId(), RoomReports.describe(room, keeper.shards()));
+      TrashRoomReport own = RoomReports.describe(room, keeper.shards(), keeper.entries());
+      rooms.put(node.config().nodeId(), own);
       restorer.tick();
       sweeper.tick();
     }

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.cluster.trash;
 
 import io.quorate.link.v1.TrashRoomReport;
+import io.quorate.log.v1.TrashSummary;
 import io.quorate.raftqueue.api.trash.Trash;
 import java.util.Collection;
 import java.util.List;
@@ -22,16 +23,26 @@ final class RoomReports {
 
   private final Map<Integer, Known> known = new ConcurrentSkipListMap<>();
 
-  static TrashRoomReport describe(TrashRoom room, Collection<Integer> shards) {
+  /**
+   * The room for new entries. {@link Eviction} never lets them push out one that is being restored.
+   *
+   * @param entries those that the node has
+   */
+  static TrashRoomReport describe(
+      TrashRoom room, Collection<Integer> shards, List<TrashSummary> entries) {
+    List<TrashSummary> restoring = entries.stream().filter(Part::isRestoring).toList();
+    long diskTaken = restoring.stream().mapToLong(TrashSummary::getDiskBytes).sum();
+    long heapTaken = restoring.stream().mapToLong(TrashSummary::getHeapBytes).sum();
     return TrashRoomReport.newBuilder()
         .addAllShards(shards)
-        .setDisk(describe(room.disk()))
-        .setHeap(describe(room.heap()))
+        .setDisk(describe(room.disk(), diskTaken))
+        .setHeap(describe(room.heap(), heapTaken))
         .build();
   }
 
-  private static TrashRoomReport.Limit.Builder describe(TrashRoom.Limit limit) {
-    return TrashRoomReport.Limit.newBuilder().setBytes(limit.bytes()).setReason(limit.reason());
+  private static TrashRoomReport.Limit.Builder describe(TrashRoom.Limit limit, long taken) {
+    long left = Math.max(0, limit.bytes() - taken);
+    return TrashRoomReport.Limit.newBuilder().setBytes(left).setReason(limit.reason());
   }
 
   void put(int node, TrashRoomReport report) {

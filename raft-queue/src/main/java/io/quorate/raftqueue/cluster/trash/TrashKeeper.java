@@ -64,7 +64,12 @@ final class TrashKeeper {
 
   /** Adds up a figure of the entries on this node. */
   long sum(ToLongFunction<TrashSummary> figure) {
-    return ownEntries().values().stream().flatMap(List::stream).mapToLong(figure).sum();
+    return entries().stream().mapToLong(figure).sum();
+  }
+
+  /** The entries on this node. */
+  List<TrashSummary> entries() {
+    return ownEntries().values().stream().flatMap(List::stream).toList();
   }
 
   /** The shards whose entries must fit into the room of this node. */

@@ -72,7 +72,7 @@ public interface Trash {
   /** Why a purge or a deletion of this queue makes no entry; null if it makes one. */
   @Nullable String whyNotKept(QueueDefinition queue);
 
-  /** Why some node would not keep all these entries, even without any others; else null. */
+  /** Why some node would not keep all these entries beside those being restored; else null. */
   @Nullable String whyNoRoom(List<Size> sizes);
 
   /** Begins to move the remaining messages into a queue. The cluster goes on by itself. */
