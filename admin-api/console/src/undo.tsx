@@ -46,10 +46,15 @@ function Progress({ ids }: { ids: string[] }) {
 
 function Undo({ offer }: { offer: Offer }) {
   const [warnings, setWarnings] = useState<string[]>()
+  // other entries can push these out at any time, also those of the same selection of queues
+  const trash = useFigures<{ entries: Entry[] }>(warnings || offer.ids.length === 0 ? null : TRASH, 2000).value
+  const yielded = new Map((trash?.entries ?? []).filter((one) => one.state === 'yielded').map((one) => [one.id, one.note] as const))
+  const ids = offer.ids.filter((id) => !yielded.has(id))
+  const obstacle = offer.obstacle ?? offer.ids.map((id) => yielded.get(id)).find(Boolean)
   const undo = async () => {
     const texts: string[] = []
     // one after another, because the first may create the virtual host and grant the permissions that the others need
-    await forEach(offer.ids, (id) => `Entry ${id}`, async (id) => texts.push(await restore(id)), 1)
+    await forEach(ids, (id) => `Entry ${id}`, async (id) => texts.push(await restore(id)), 1)
     setWarnings(texts.filter(Boolean))
   }
   if (warnings) {
@@ -58,8 +63,8 @@ function Undo({ offer }: { offer: Offer }) {
   return (
     <>
       <span>{offer.text}</span>
-      {offer.obstacle && <span class="problem">{offer.ids.length > 0 ? 'A part of this' : 'This'} cannot be undone, because {offer.obstacle}.</span>}
-      {offer.ids.length > 0 && <Form action={undo} submit="Undo" />}
+      {obstacle && <span class="problem">{ids.length > 0 ? 'A part of this' : 'This'} cannot be undone, because {obstacle}.</span>}
+      {ids.length > 0 && <Form action={undo} submit="Undo" />}
     </>
   )
 }

@@ -485,6 +485,15 @@ await api('DELETE', `queues/${shop}/cart.0/contents`)
 await button(`Delete … ${shop}`).click()
 await button('Delete').click()
 await button('Undo').waitFor()
+// the offer follows the trash; the real one is too large to fill, so only its replies say that entries have yielded
+const kept = await api('GET', `quorate/v1/trash?vhost=${shop}`)
+for (const [prefix, part, offers] of [['cart.1', 'A part of this', 1], ['cart.', 'This', 0]]) {
+  const entries = kept.entries.map((one) => (one.queue.startsWith(prefix) ? { ...one, state: 'yielded', note: 'room is short' } : one))
+  await page.route('**/api/quorate/v1/trash', (route) => route.fulfill({ json: { ...kept, entries } }))
+  await text(`${part} cannot be undone, because room is short.`)
+  assert.equal(await button('Undo').count(), offers)
+}
+await page.unroute('**/api/quorate/v1/trash')
 await button('Undo').click()
 await text('Restored 8 of 8 messages.')
 await button('Dismiss').click()
