@@ -391,7 +391,9 @@ public final class PeerLink implements AutoCloseable {
       up = false;
       peer = null;
       if (!isProbe) {
-        LOG.info("link to node {} is down: {}", node, reason);
+        if (!closed) {
+          LOG.warn("link to node {} is down: {}", node, reason);
+        }
         listener.outboundClosed(this);
       }
     }
