@@ -138,6 +138,7 @@ nav:
       - docs/contributing/everything.md
       - docs/contributing/backlog.md
       - docs/contributing/long-run.md
+      - docs/contributing/incidents.md
       - docs/contributing/limits.md
       - docs/contributing/model.md
       - docs/contributing/benchmarking.md
