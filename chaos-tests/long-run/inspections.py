@@ -11,6 +11,8 @@ from servers import Server
 
 def take_baseline(life: Life) -> None:
     """The early levels are those of this release, after each kind of work has happened once."""
+    # Days lie between an upgrade and the incidents. Within one hour, their restarts together would rightly fire QuorateNodeRestarts.
+    life.start_monitoring()
     with life.applications.waiting_exports():
         life.cluster.run(quote("operations", "quorate cluster backup /backup/monday", {"monday": time.strftime("%H%M%S")}), seconds=300)
     life.audit.expect_all("exports", "exports-receiver")
