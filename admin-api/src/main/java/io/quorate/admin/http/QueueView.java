@@ -20,9 +20,11 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -146,6 +148,7 @@ record QueueView(
     private final Samples lengths;
     private final Samples rates;
     private final Map<Integer, String> nodes = new HashMap<>();
+    private final Set<Integer> reachable = new HashSet<>();
     private final Map<Integer, List<Integer>> members = new HashMap<>();
 
     Factory(Call call, History history) {
@@ -154,6 +157,7 @@ record QueueView(
       this.lengths = Samples.of(call, "lengths");
       this.rates = Samples.of(call, "msg_rates");
       services.status().nodes().forEach(node -> nodes.put(node.id(), node.name()));
+      nodes.keySet().stream().filter(services.status()::isReachable).forEach(reachable::add);
       services.status().groups().forEach(group -> members.put(group.id(), group.members()));
     }
 
@@ -248,7 +252,7 @@ record QueueView(
           : new Replicas(
               leader,
               all.stream().map(nodes::get).toList(),
-              all.stream().filter(services.status()::isReachable).map(nodes::get).toList());
+              all.stream().filter(reachable::contains).map(nodes::get).toList());
     }
 
     /** Clients take a missing limit of a quorum queue for the default one. */

@@ -74,7 +74,10 @@ public final class QueueStatsCollector {
     this.executor = executor;
   }
 
-  /** In the same order, without queues that were deleted meanwhile. Never fails. */
+  /**
+   * In the same order, without queues that were deleted meanwhile. Never fails. It completes on the
+   * executor: a reply arrives on the thread of a shard, whose clients would wait for the caller.
+   */
   public CompletableFuture<List<Figures>> of(List<QueueDefinition> queues, long timeoutMs) {
     long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
     Map<Integer, List<QueueDefinition>> byShard =
@@ -89,7 +92,7 @@ public final class QueueStatsCollector {
           }
         });
     return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
-        .thenApply(done -> inOrder(queues, parts));
+        .thenApplyAsync(done -> inOrder(queues, parts), executor);
   }
 
   private static List<Figures> inOrder(
