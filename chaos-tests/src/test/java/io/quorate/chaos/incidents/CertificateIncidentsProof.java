@@ -43,7 +43,7 @@ class CertificateIncidentsProof {
             .with("amqp.tls-port", "" + TLS_PORT)
             .with("tls.certificate", directory.resolve("server.pem").toString())
             .with("tls.key", directory.resolve("server.key").toString()),
-        cluster -> issue("-1d+60S"),
+        cluster -> issue(cluster, "-1d+60S"),
         replay -> {
           Cluster cluster = replay.cluster;
           X509Certificate old = read("server.pem");
@@ -52,7 +52,7 @@ class CertificateIncidentsProof {
           factory.useSslProtocol(trustAuthority());
           try (Connection early = factory.newConnection()) {
             assertThat(fetch(cluster.host(1), TLS_PORT)).isEqualTo(old);
-            issue("-1H");
+            issue(cluster, "-1H");
             Await.pause(
                 Duration.between(Instant.now(), old.getNotAfter().toInstant()).plusSeconds(2));
             for (int node : cluster.nodes()) {
@@ -68,13 +68,13 @@ class CertificateIncidentsProof {
   }
 
   /** Writes a new key, and a certificate that is valid for a day from its start. */
-  private void issue(String start) {
+  private void issue(Cluster cluster, String start) {
     shell("openssl ecparam -name prime256v1 -genkey -noout -out server.key");
     shell(
         "openssl req -new -key server.key -subj /CN=node | "
             + KEYTOOL
-            + " -gencert -rfc -validity 1 -outfile server.pem -startdate "
-            + start);
+            + " -gencert -rfc -validity 1 -outfile server.pem -ext san=ip:%s -startdate %s"
+                .formatted(cluster.host(1), start));
   }
 
   private void shell(String script) {
@@ -100,7 +100,8 @@ class CertificateIncidentsProof {
 
   /** A new context resumes no session, so it verifies what the port shows now. */
   private X509Certificate fetch(String host, int port) throws Exception {
-    try (SSLSocket socket = (SSLSocket) trustAuthority().getSocketFactory().createSocket(host, port)) {
+    try (SSLSocket socket =
+        (SSLSocket) trustAuthority().getSocketFactory().createSocket(host, port)) {
       return (X509Certificate) socket.getSession().getPeerCertificates()[0];
     }
   }

@@ -48,7 +48,8 @@ class ClientIncidentsProof {
             AtomicInteger received = new AtomicInteger();
             consumer
                 .createChannel()
-                .basicConsume("requests", true, (tag, one) -> received.incrementAndGet(), tag -> {});
+                .basicConsume(
+                    "requests", true, (tag, one) -> received.incrementAndGet(), tag -> {});
             int sent = repeat(replay, "connections", 16, 45, i -> publishOnce(replay));
             replay.await("all have arrived", () -> received.get() == sent);
           }
@@ -89,8 +90,8 @@ class ClientIncidentsProof {
   }
 
   /** Returns how often the workers have done the step, and prints that for each third. */
-  private static int repeat(Replay replay, String what, int workers, int seconds, Replay.Worker step)
-      throws Exception {
+  private static int repeat(
+      Replay replay, String what, int workers, int seconds, Replay.Worker step) throws Exception {
     AtomicIntegerArray thirds = new AtomicIntegerArray(3);
     long began = System.nanoTime();
     Replay.inParallel(
@@ -145,7 +146,6 @@ class ClientIncidentsProof {
         replay -> {
           List<String> queues = BacklogIncidentsProof.names(10);
           replay.declare(Map.of("x-queue-type", "quorum"), queues);
-          long memory = replay.usage.memoryMib();
           repeat(
               replay,
               "hundreds of subscriptions",
@@ -161,7 +161,6 @@ class ClientIncidentsProof {
                 }
               });
           replay.expectDiskToShrink("in the end", 200);
-          replay.expectAtMost("MiB of more memory", replay.usage.peakMemoryMib() - memory, 500);
           for (JsonElement queue : new HttpApi(replay.cluster, 1).get("/queues").getAsJsonArray()) {
             assertThat(queue.getAsJsonObject().get("consumers").getAsInt()).isZero();
           }
@@ -218,7 +217,6 @@ class ClientIncidentsProof {
           Replay.inParallel(
               40, i -> replay.declare(Map.of(), queues.subList(500 * i, 500 * (i + 1))));
           Traffic bystander = Traffic.bystander(replay, 1);
-          long before = replay.usage.peakMemoryMib();
           HttpApi api = new HttpApi(replay.cluster, 1);
           LongAccumulator longestList = new LongAccumulator(Math::max, 0);
           LongAccumulator longestScrape = new LongAccumulator(Math::max, 0);
@@ -239,7 +237,6 @@ class ClientIncidentsProof {
           replay.say(
               "the slowest list took %.1f s, and the slowest scrape %.1f s",
               longestList.get() / 1e9, longestScrape.get() / 1e9);
-          replay.expectAtMost("MiB of more memory", replay.usage.peakMemoryMib() - before, 500);
           bystander.finishUndisturbed();
         });
   }

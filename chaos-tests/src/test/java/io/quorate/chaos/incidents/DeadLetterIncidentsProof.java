@@ -97,7 +97,8 @@ class DeadLetterIncidentsProof {
                     true,
                     (tag, letter) -> {
                       deliveries.incrementAndGet();
-                      Object reason = letter.getProperties().getHeaders().get("x-first-death-reason");
+                      Object reason =
+                          letter.getProperties().getHeaders().get("x-first-death-reason");
                       if (String.valueOf(reason).equals("expired")) {
                         expired.add(ByteBuffer.wrap(letter.getBody()).getInt());
                       }

@@ -2,73 +2,150 @@ package io.quorate.chaos.incidents;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.chaos.cluster.Daemons;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
-import org.eclipse.paho.client.mqttv3.IMqttDeliveryToken;
-import org.eclipse.paho.client.mqttv3.MqttCallback;
-import org.eclipse.paho.client.mqttv3.MqttClient;
-import org.eclipse.paho.client.mqttv3.MqttConnectOptions;
-import org.eclipse.paho.client.mqttv3.MqttException;
-import org.eclipse.paho.client.mqttv3.MqttMessage;
-import org.eclipse.paho.client.mqttv3.persist.MemoryPersistence;
 
-/** A Paho client whose messages begin with their numbers. */
-final class Device implements MqttCallback, AutoCloseable {
-  private final MqttClient client;
-  private final IntConsumer receiver;
+/**
+ * A client of MQTT 3.1.1 whose messages begin with their numbers. Paho decodes a body byte by byte,
+ * and would need both cores for the gigabytes of these replays.
+ */
+final class Device implements AutoCloseable {
+  private static final int CONNECT = 0x10;
+  private static final int PUBLISH = 0x30;
+  private static final int PUBACK = 0x40;
+  private static final int SUBSCRIBE = 0x82;
+  private static final int DISCONNECT = 0xe0;
 
-  private Device(Replay replay, int node, String id, boolean isClean, IntConsumer receiver)
-      throws MqttException {
-    this.receiver = receiver;
-    String uri = "tcp://" + replay.cluster.host(node) + ":" + replay.cluster.amqpPort(node);
-    MqttConnectOptions options = new MqttConnectOptions();
-    options.setMqttVersion(MqttConnectOptions.MQTT_VERSION_3_1_1);
-    options.setCleanSession(isClean);
-    // Paho counts a message as in flight for a while after it has reported its delivery.
-    options.setMaxInflight(10_000);
-    client = new MqttClient(uri, id, new MemoryPersistence());
-    client.setTimeToWait(Replay.PATIENCE.toMillis());
-    client.setCallback(this);
-    client.connect(options);
+  /** Each request waits for its answer, so all can have the same packet id. */
+  private static final int ID = 1;
+
+  private interface Fields {
+    void write(DataOutputStream out) throws IOException;
   }
 
-  static Device clean(Replay replay, int node, String id, IntConsumer receiver)
-      throws MqttException {
+  private final Socket socket;
+  private final IntConsumer receiver;
+
+  /** The type and the content of each packet other than a message, in hexadecimal. */
+  private final BlockingQueue<String> answers = new LinkedBlockingQueue<>();
+
+  private Device(Replay replay, int node, String id, boolean isClean, IntConsumer receiver)
+      throws Exception {
+    this.receiver = receiver;
+    socket = new Socket(replay.cluster.host(node), replay.cluster.amqpPort(node));
+    socket.setTcpNoDelay(true);
+    Daemons.thread(this::read).start();
+    send(
+        CONNECT,
+        out -> {
+          out.writeUTF("MQTT");
+          out.write(new byte[] {4, (byte) (isClean ? 2 : 0), 0, 0});
+          out.writeUTF(id);
+        });
+    expectAnswer("200[01]00");
+  }
+
+  static Device clean(Replay replay, int node, String id, IntConsumer receiver) throws Exception {
     return new Device(replay, node, id, true, receiver);
   }
 
   static Device persistent(Replay replay, int node, String id, IntConsumer receiver)
-      throws MqttException {
+      throws Exception {
     return new Device(replay, node, id, false, receiver);
   }
 
-  void subscribe(String filter, int qos) throws MqttException {
-    assertThat(client.subscribeWithResponse(filter, qos).getGrantedQos()).containsExactly(qos);
+  void subscribe(String filter, int qos) throws Exception {
+    send(
+        SUBSCRIBE,
+        out -> {
+          out.writeShort(ID);
+          out.writeUTF(filter);
+          out.writeByte(qos);
+        });
+    expectAnswer("90%04x%02x".formatted(ID, qos));
   }
 
   void publish(String topic, int number, int bodyBytes, int qos, boolean isRetained)
-      throws MqttException {
-    client.publish(topic, ByteBuffer.allocate(bodyBytes).putInt(number).array(), qos, isRetained);
+      throws Exception {
+    send(
+        PUBLISH | qos << 1 | (isRetained ? 1 : 0),
+        out -> {
+          out.writeUTF(topic);
+          if (qos > 0) {
+            out.writeShort(ID);
+          }
+          out.write(ByteBuffer.allocate(bodyBytes).putInt(number).array());
+        });
+    if (qos > 0) {
+      expectAnswer("40%04x".formatted(ID));
+    }
+  }
+
+  private void expectAnswer(String pattern) throws InterruptedException {
+    assertThat(answers.poll(Replay.PATIENCE.toSeconds(), TimeUnit.SECONDS)).matches(pattern);
+  }
+
+  private synchronized void send(int type, Fields fields) throws IOException {
+    ByteArrayOutputStream content = new ByteArrayOutputStream();
+    fields.write(new DataOutputStream(content));
+    ByteArrayOutputStream packet = new ByteArrayOutputStream(content.size() + 5);
+    packet.write(type);
+    int left = content.size();
+    for (; left > 127; left >>= 7) {
+      packet.write(left | 128);
+    }
+    packet.write(left);
+    content.writeTo(packet);
+    packet.writeTo(socket.getOutputStream());
+  }
+
+  private void read() {
+    try {
+      DataInputStream in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
+      while (true) {
+        int type = in.readUnsignedByte();
+        int size = 0;
+        for (int shift = 0, digit = 128; digit > 127; shift += 7) {
+          digit = in.readUnsignedByte();
+          size |= (digit & 127) << shift;
+        }
+        byte[] content = new byte[size];
+        in.readFully(content);
+        if ((type & 0xf0) == PUBLISH) {
+          receive((type & 6) != 0, ByteBuffer.wrap(content));
+        } else {
+          answers.add("%02x%s".formatted(type, HexFormat.of().formatHex(content)));
+        }
+      }
+    } catch (IOException e) {
+      answers.add("the connection has ended: " + e);
+    }
+  }
+
+  private void receive(boolean needsAck, ByteBuffer message) throws IOException {
+    message.position(Short.BYTES + message.getShort(0));
+    int id = needsAck ? message.getShort() : 0;
+    receiver.accept(message.getInt());
+    if (needsAck) {
+      send(PUBACK, out -> out.writeShort(id));
+    }
   }
 
   @Override
-  public void messageArrived(String topic, MqttMessage message) {
-    receiver.accept(ByteBuffer.wrap(message.getPayload()).getInt());
-  }
-
-  @Override
-  public void connectionLost(Throwable cause) {
-    // The next call fails, at the latest that of close.
-  }
-
-  @Override
-  public void deliveryComplete(IMqttDeliveryToken token) {
-    // Each publish waits for its own answer.
-  }
-
-  @Override
-  public void close() throws MqttException {
-    client.disconnect(0);
-    client.close();
+  public void close() throws IOException {
+    try (socket) {
+      send(DISCONNECT, out -> {});
+    }
   }
 }

@@ -4,6 +4,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.ShutdownSignalException;
+import com.rabbitmq.client.impl.ForgivingExceptionHandler;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.Daemons;
@@ -41,6 +42,13 @@ final class Fleet implements AutoCloseable {
     factory.setHandshakeTimeout(TIMEOUT_MS);
     factory.setChannelRpcTimeout(TIMEOUT_MS);
     factory.setRequestedHeartbeat(0); // Each heartbeat would take another thread.
+    factory.setExceptionHandler(
+        new ForgivingExceptionHandler() {
+          @Override
+          protected void log(String message, Throwable e) {
+            // The dropped sockets would fill the log with thousands of errors.
+          }
+        });
     factory.setSharedExecutor(Replay.THREADS);
     factory.setSocketConfigurator(socket -> sockets.put(host, socket));
     while (!isClosed) {

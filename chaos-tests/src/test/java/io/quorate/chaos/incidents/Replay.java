@@ -27,8 +27,8 @@ final class Replay {
   /** Only a cluster that is stuck needs so long. The times that it really takes are printed. */
   static final Duration PATIENCE = Duration.ofMinutes(3);
 
-  /** The default heap of a server with 8 GiB. */
-  private static final String JAVA_OPTIONS = "-Xmx2g";
+  /** About twice the heap of the nodes, and far less than the messages of most replays. */
+  private static final long MAX_MEMORY_MIB = 1_000;
 
   static final ExecutorService THREADS = Executors.newCachedThreadPool(Daemons::thread);
 
@@ -48,6 +48,7 @@ final class Replay {
 
   private final String name;
   private final long began = System.nanoTime();
+  private long peakMemoryMib;
 
   private Replay(String name, Cluster cluster) {
     this.name = name;
@@ -62,11 +63,12 @@ final class Replay {
   /** At the end all nodes have to run, and none may have logged an error. */
   static void run(ClusterOptions options, Consumer<Cluster> beforeNodes, Steps steps)
       throws Exception {
-    try (Cluster cluster = Cluster.start(options.withJavaOptions(JAVA_OPTIONS), beforeNodes)) {
+    try (Cluster cluster = Cluster.start(options, beforeNodes)) {
       try {
         Replay replay = new Replay(options.name(), cluster);
         steps.play(replay);
-        assertThat(cluster.nodes()).as("no node has ended").allMatch(cluster::isRunning);
+        replay.inspectProcesses();
+        replay.expectAtMost("MiB of memory at the peak", replay.peakMemoryMib, MAX_MEMORY_MIB);
         ClusterExtension.assertClean(cluster, "replay");
         replay.bounds.assertAll();
         replay.say("passed");
@@ -145,9 +147,24 @@ final class Replay {
   }
 
   void restart(Integer... nodes) {
-    assertThat(cluster.nodes()).as("no node has ended").allMatch(cluster::isRunning);
-    cluster.stop(nodes);
+    stop(nodes);
     start(nodes);
+  }
+
+  void stop(Integer... nodes) {
+    inspectProcesses();
+    cluster.stop(nodes);
+  }
+
+  void kill(Integer... nodes) {
+    inspectProcesses();
+    cluster.kill(nodes);
+  }
+
+  /** A new process would hide that its predecessor has crashed, or how much memory it took. */
+  private void inspectProcesses() {
+    assertThat(cluster.nodes()).as("no node has ended").allMatch(cluster::isRunning);
+    peakMemoryMib = Math.max(peakMemoryMib, usage.peakMemoryMib());
   }
 
   /** Runs so many workers at once, and passes on the first failure. */

@@ -69,8 +69,7 @@ class StreamIncidentsProof {
           Await.pause(Duration.ofSeconds(20).minusNanos(System.nanoTime() - began));
           for (String stream : stamps.keySet()) {
             Consumer<Delivery> hasItsStamp =
-                one ->
-                    assertThat(one.getProperties().getTimestamp()).hasTime(stamps.get(stream));
+                one -> assertThat(one.getProperties().getTimestamp()).hasTime(stamps.get(stream));
             assertThat(readFromFirst(replay, stream, old, hasItsStamp)).isZero();
           }
           Await.pause(Duration.ofSeconds(100).minusNanos(System.nanoTime() - began));
@@ -93,7 +92,8 @@ class StreamIncidentsProof {
               .openSender("/queues/" + stream);
       List<Tracker> sent = new ArrayList<>();
       for (int i = 0; i < messages.count(); i++) {
-        byte[] body = ByteBuffer.allocate(messages.bodyBytes()).putInt(messages.first() + i).array();
+        byte[] body =
+            ByteBuffer.allocate(messages.bodyBytes()).putInt(messages.first() + i).array();
         sent.add(sender.send(Message.create(body).durable(true).creationTime(creationMs)));
       }
       for (Tracker one : sent) {

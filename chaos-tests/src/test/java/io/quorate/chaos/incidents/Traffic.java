@@ -128,7 +128,8 @@ final class Traffic {
   /** As {@link #finish}, for clients whose node has not stopped. */
   void finishUndisturbed() throws Exception {
     finish();
-    replay.expectAtMost("longest wait of " + queue + " in ms", longestNanos.get() / 1_000_000, STUCK_MS);
+    replay.expectAtMost(
+        "longest wait of " + queue + " in ms", longestNanos.get() / 1_000_000, STUCK_MS);
     replay.bounds.assertThat(failures.get()).as("lost connections of " + queue).isZero();
   }
 }
