@@ -76,6 +76,11 @@ await signOn.waitFor()
 assert.equal(await status(), 401)
 
 await visit('a login leads to the screen that was asked for, and a logout ends both sessions', {}, '#/connections')
+// A node that has found the provider down leaves it alone for two seconds, which can be longer than the steps since then have taken.
+for (const node of nodes) {
+  const request = { method: 'POST', headers: { Origin: node, 'Content-Type': 'application/json', 'X-Quorate-Console': '1' }, body: '{}' }
+  await until('each node reaches the provider again', async () => (await fetch(`${node}/mq/api/quorate/v1/sign-on`, request)).ok)
+}
 await logIn('<i>al\u202eice</i>')
 await page.getByRole('heading', { name: 'Connections' }).waitFor()
 assert.equal(page.url(), address + '#/connections')
