@@ -1,4 +1,4 @@
-"""Starts a worker, sends 1,000 tasks and checks each result: python3 client.py FILE WORKERS_URLS CLIENTS_URLS QUEUE.
+"""Starts a worker, sends 1,000 tasks and checks each result: python3 client.py FILE WORKERS_URLS CLIENTS_URLS QUEUE [WORKERS_OPTION...].
 
 Creates the file when a quarter of the tasks has been sent; the test then kills the worker's node. Prints "ok" at the end.
 """
@@ -10,7 +10,7 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-at_work, workers_urls, clients_urls, queue = sys.argv[1:5]
+at_work, workers_urls, clients_urls, queue, *options = sys.argv[1:]
 here = os.path.dirname(os.path.abspath(__file__))
 os.environ.update(BROKERS=clients_urls, QUEUE=queue)
 sys.path.insert(0, here)
@@ -35,7 +35,7 @@ def check(condition, what):
 
 def start_worker(log):
     return subprocess.Popen(
-        [sys.executable, "-m", "celery", "-A", "tasks", "worker", "--loglevel=INFO", "--concurrency=2", f"--hostname={queue}@localhost"],
+        [sys.executable, "-m", "celery", "-A", "tasks", "worker", "--loglevel=INFO", "--concurrency=2", f"--hostname={queue}@localhost", *options],
         cwd=here, env={**os.environ, "BROKERS": workers_urls}, stdout=log, stderr=log)
 
 

@@ -189,11 +189,6 @@ final class Publisher {
               message.packetId(), new Commit.Publish(sent, options, queues), then);
     }
 
-    @Override
-    protected boolean isForSubscribers() {
-      return true;
-    }
-
     /**
      * MQTT has no heartbeat of the server, so a client that sends one message and leaves would keep
      * its place in the limits of connections until the alarm ends.

@@ -95,11 +95,6 @@ final class Publisher {
         receipt != null,
         new Publishing.InFlight(publishing) {
           @Override
-          protected boolean isForSubscribers() {
-            return !needsQueue;
-          }
-
-          @Override
           protected void onAnswered(Outcome result) {
             if (result == Outcome.UNROUTED && !needsQueue) {
               onUnroutable(); // its subscribers have just left

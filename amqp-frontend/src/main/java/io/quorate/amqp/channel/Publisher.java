@@ -225,8 +225,15 @@ final class Publisher {
         metrics.dropped(DropReason.QUEUE_REFUSED);
         failIfOverQuota();
       }
-      // Without a return the client would not notice a deleted queue: a nack lets it publish again.
-      complete(result == Outcome.ACCEPTED || (result == Outcome.UNROUTED && mandatory));
+      complete(result == Outcome.ACCEPTED || (result == Outcome.UNROUTED && !needsNack()));
+    }
+
+    /**
+     * Without a return, only a nack tells the client that a replicated queue was deleted. Any other
+     * queue may end with its messages, as subscribers and callers come and go.
+     */
+    private boolean needsNack() {
+      return !mandatory && queues.stream().anyMatch(QueueRef::replicated);
     }
 
     /** Unlike a length limit, a quota is not the application's choice: it has to learn of it. */

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 class ConfirmOutcomeTest {
 
   private final List<Completion> completions = new ArrayList<>();
+  private final List<QueueRef> routed = new ArrayList<>(List.of(new QueueRef(1, 0)));
 
   private final StubbedConnection connection =
       new StubbedConnection(
@@ -27,6 +28,7 @@ class ConfirmOutcomeTest {
           (proxy, method, arguments) ->
               switch (method.getName()) {
                 case "isWritable" -> true;
+                case "isLost" -> false;
                 case "publish" -> {
                   completions.add((Completion) arguments[3]);
                   yield null;
@@ -35,7 +37,7 @@ class ConfirmOutcomeTest {
               },
           (proxy, method, arguments) ->
               switch (method.getName()) {
-                case "route" -> List.of(new QueueRef(1, 0));
+                case "route" -> List.copyOf(routed);
                 default -> throw new AssertionError(method);
               });
 
@@ -93,6 +95,22 @@ class ConfirmOutcomeTest {
   /** The queue was deleted after the message was published. */
   @Test
   void aMessageThatFoundNoQueueIsNacked() {
+    publish(1);
+    becomes(0, Outcome.UNROUTED);
+    assertThat(connection.written).containsExactly(new BasicNack(1, false, true));
+  }
+
+  @Test
+  void aMessageWhoseUnreplicatedQueueHasEndedIsAcked() {
+    routed.set(0, new QueueRef(1, QueueRef.localShard(2)));
+    publish(1);
+    becomes(0, Outcome.UNROUTED);
+    assertThat(connection.written).containsExactly(new BasicAck(1, false));
+  }
+
+  @Test
+  void aMessageThatAlsoMissedAReplicatedQueueIsNacked() {
+    routed.add(new QueueRef(2, QueueRef.localShard(2)));
     publish(1);
     becomes(0, Outcome.UNROUTED);
     assertThat(connection.written).containsExactly(new BasicNack(1, false, true));

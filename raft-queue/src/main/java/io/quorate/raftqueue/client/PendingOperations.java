@@ -54,6 +54,7 @@ final class PendingOperations {
   private boolean urgent;
 
   private long lastBeforeAttached;
+  private long restarts;
 
   /**
    * @param inFlightBytes receives the bytes of confirmed operations as negative numbers; the caller
@@ -226,6 +227,12 @@ final class PendingOperations {
     holdBack();
     lastSequence = sequence;
     lastUrgentSequence = sequence;
+    restarts++;
+  }
+
+  /** How often the shard has lost the session. */
+  long restarts() {
+    return restarts;
   }
 
   void finishAll(Outcome outcome, List<Runnable> callbacks) {

@@ -134,7 +134,27 @@ public final class ShardClient {
    * @param bytes that count against the limits until the leader confirms
    */
   public void publish(Enqueue.Builder enqueue, long bytes, Completion completion) {
-    submit(Operation.newBuilder().setEnqueue(enqueue), bytes, completion, true);
+    boolean isReplicated = new QueueRef(0, shard).replicated();
+    Completion then = isReplicated ? completion : countLossAsDeletion(completion);
+    submit(Operation.newBuilder().setEnqueue(enqueue), bytes, then, true);
+  }
+
+  /**
+   * A queue that is lost with its node while a message is on its way has not refused the message.
+   * It counts as deleted, as it does when the next message is routed.
+   */
+  private Completion countLossAsDeletion(Completion completion) {
+    long before = lostSessions();
+    return outcome -> {
+      boolean isLoss = outcome == Outcome.REJECTED && (isAbandoned() || lostSessions() != before);
+      completion.done(isLoss ? Outcome.UNROUTED : outcome);
+    };
+  }
+
+  private long lostSessions() {
+    synchronized (lock) {
+      return operations.restarts();
+    }
   }
 
   /** Sends an operation that ends no delivery of this node. */

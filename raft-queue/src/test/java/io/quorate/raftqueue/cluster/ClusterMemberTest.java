@@ -297,7 +297,7 @@ class ClusterMemberTest {
   }
 
   @Test
-  void refusesOperationsOnTransientQueuesOfAnUnreachableNode() throws Exception {
+  void countsTransientQueuesOfAnUnreachableNodeAsDeleted() throws Exception {
     CatalogResult declared =
         cluster
             .broker(1)
@@ -314,7 +314,7 @@ class ClusterMemberTest {
     cluster.stop(1);
     CompletableFuture<Outcome> after = new CompletableFuture<>();
     cluster.broker(2).publish(message("b"), PublishOptions.NONE, List.of(queue), after::complete);
-    assertThat(after.get(20, TimeUnit.SECONDS)).isEqualTo(Outcome.REJECTED);
+    assertThat(after.get(20, TimeUnit.SECONDS)).isEqualTo(Outcome.UNROUTED);
     assertThat(cluster.broker(2).isLost(queue)).isTrue();
     // The node may only be frozen, so its part of a transaction is kept until it answers.
     List<QueueRef> both = List.of(queue, durable);
@@ -333,7 +333,7 @@ class ClusterMemberTest {
                     "/", "transient", false, false, false, null, QueueRef.localShard(1), Map.of()))
             .get(20, TimeUnit.SECONDS);
     QueueRef second = ((CatalogResult.Queue) again).queue().ref();
-    // Rejected until node 2 has a link to node 1 again.
+    // A message is unrouted until node 2 has a link to node 1 again.
     TestCluster.await(() -> outcomeOfPublish(2, second) == Outcome.ACCEPTED);
     TestCluster.await(() -> outcomeOfPublish(3, second) == Outcome.ACCEPTED);
     assertThat(cluster.broker(2).isLost(second)).isFalse();

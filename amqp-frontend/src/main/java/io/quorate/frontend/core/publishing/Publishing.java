@@ -206,11 +206,6 @@ public final class Publishing {
       return false;
     }
 
-    /** See {@link Completion.ForSubscribers}. */
-    protected boolean isForSubscribers() {
-      return false;
-    }
-
     /** Whether its connection is still read, although the message came during an alarm. */
     protected boolean passesAlarm(List<QueueRef> queues) {
       return false;
@@ -294,11 +289,7 @@ public final class Publishing {
     Message stamped = arrivals.stamp(marked);
     Completion then = answer.completion(stamped, queues);
     if (!answer.takeOver(stamped, options, queues, then)) {
-      broker.publish(
-          stamped,
-          options,
-          queues,
-          answer.isForSubscribers() ? (Completion.ForSubscribers) then::done : then);
+      broker.publish(stamped, options, queues, then);
     }
     flowControl.charge(message, queues);
   }

@@ -9,6 +9,7 @@ import io.quorate.chaos.cluster.Repository;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -22,13 +23,29 @@ class CeleryIT {
 
   @Test
   void aThousandTasksAreDoneWhileTheWorkersNodeIsKilled(Cluster cluster) throws IOException {
+    killTheWorkersNode(cluster, "celery-tasks");
+  }
+
+  /** It greets the other workers at once, while its old queue for commands is still bound. */
+  @Test
+  void aWorkerWithoutGossipOutlivesItsNode(Cluster cluster) throws IOException {
+    killTheWorkersNode(cluster, "celery-quiet", "--without-gossip");
+  }
+
+  private static void killTheWorkersNode(Cluster cluster, String... queueAndOptions)
+      throws IOException {
     PythonClient celery = PythonClient.require("celery");
     String workers = cluster.amqpUri(3) + ";" + cluster.amqpUri(1);
     String callers = cluster.amqpUri(1) + ";" + cluster.amqpUri(2);
     try {
       Command.Result result =
           Disturbed.run(
-              file -> celery.program(file.toString(), workers, callers, "celery-tasks"),
+              file ->
+                  celery.program(
+                      Stream.concat(
+                              Stream.of(file.toString(), workers, callers),
+                              Stream.of(queueAndOptions))
+                          .toArray(String[]::new)),
               () -> cluster.kill(3));
 
       assertThat(result.out().trim()).endsWith("ok");

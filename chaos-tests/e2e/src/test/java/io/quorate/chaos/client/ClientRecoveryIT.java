@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import org.eclipse.paho.client.mqttv3.IMqttDeliveryToken;
@@ -166,16 +167,21 @@ class ClientRecoveryIT {
       channel.confirmSelect();
       channel.queueBind("recovery-lost", "amq.topic", "recovery-lost");
 
-      assertSendersToATopicOutliveTheKill(cluster, "recovery-lost");
-
-      Await.until(
-          "a confirm",
-          Duration.ofSeconds(20),
+      assertSendersToATopicOutliveTheKill(
+          cluster,
+          "recovery-lost",
           () -> {
-            channel.basicPublish("amq.fanout", "", MessageProperties.PERSISTENT_BASIC, new byte[1]);
-            return channel.waitForConfirms(10_000);
+            channel.basicPublish("amq.fanout", "", null, new byte[1]);
+            channel.basicPublish("", "recovery-lost", null, new byte[1]);
+            channel.basicPublish("", "recovery-lost", true, null, new byte[1]);
+            return null;
           });
+
+      assertThat(channel.waitForConfirms(20_000)).as("all are acked").isTrue();
+      assertThat(returned).containsExactly(312);
       assertThat(channel.basicGet("recovery-kept", true)).isNotNull();
+      assertThat(channel.basicGet("recovery-kept", true)).isNull();
+      returned.clear();
       channel.basicPublish(
           "", "recovery-lost", true, MessageProperties.PERSISTENT_BASIC, new byte[1]);
       assertThat(channel.waitForConfirms(10_000)).isTrue();
@@ -326,14 +332,15 @@ class ClientRecoveryIT {
   }
 
   /** Their messages are on the way to node 3 until it is given up. */
-  private static void assertSendersToATopicOutliveTheKill(Cluster cluster, String topic)
-      throws Exception {
+  private static void assertSendersToATopicOutliveTheKill(
+      Cluster cluster, String topic, Callable<Void> afterKill) throws Exception {
     String address = "tcp://" + cluster.host(1) + ":" + cluster.amqpPort(1);
     try (BareStomp stomp = new BareStomp(cluster.host(1), cluster.amqpPort(1), "/");
         MqttClient mqtt = new MqttClient(address, topic, new MemoryPersistence())) {
       mqtt.setTimeToWait(60_000);
       mqtt.connect();
       cluster.kill(3);
+      afterKill.call();
       stomp.send("SEND|destination:/topic/" + topic, "1");
       mqtt.publish(topic, new byte[1], 1, false); // fails if the node closes the connection
       mqtt.disconnect();

@@ -237,15 +237,10 @@ public final class ClusterBroker implements Broker {
   public void publish(
       Message message, PublishOptions options, List<QueueRef> queues, Completion completion) {
     Activity.PROCESS.record(); // also on a node without a replica of these queues
-    boolean isForSubscribers = completion instanceof Completion.ForSubscribers;
     if (queues.size() == 1) {
       QueueRef queue = queues.get(0);
       Enqueue.Builder enqueue = newEnqueue(message, options).addQueueIds(queue.id());
-      publishTo(
-          queue.shard(),
-          enqueue,
-          MessageSize.QUEUE_COST,
-          isForSubscribers ? ignoreLoss(queue.shard(), queues, completion) : completion);
+      publishTo(queue.shard(), enqueue, MessageSize.QUEUE_COST, completion);
       return;
     }
     if (queues.isEmpty()) {
@@ -257,28 +252,7 @@ public final class ClusterBroker implements Broker {
         byShard.size() == 1 ? completion : new JoinedCompletion(completion, byShard.size());
     long queueCost =
         ConnectionBudget.queueCost(MessageSize.inFlight(message), queues, this::isStream);
-    byShard.forEach(
-        (shard, enqueue) ->
-            publishTo(
-                shard,
-                enqueue,
-                queueCost,
-                isForSubscribers ? ignoreLoss(shard, queues, joined) : joined));
-  }
-
-  /** For the part of a message that goes to one shard. See {@link Completion.ForSubscribers}. */
-  private Completion ignoreLoss(int shard, List<QueueRef> queues, Completion completion) {
-    return outcome -> {
-      boolean isLoss =
-          outcome == Outcome.REJECTED
-              && queues.stream()
-                  .filter(queue -> queue.shard() == shard)
-                  .allMatch(
-                      queue ->
-                          !queue.replicated()
-                              && (isLost(queue) || catalog().queue(queue.id()) == null));
-      completion.done(isLoss ? Outcome.UNROUTED : outcome);
-    };
+    byShard.forEach((shard, enqueue) -> publishTo(shard, enqueue, queueCost, joined));
   }
 
   static Map<Integer, Enqueue.Builder> byShard(
@@ -324,7 +298,8 @@ public final class ClusterBroker implements Broker {
       int shard, Enqueue.Builder enqueue, long queueCost, Completion completion) {
     ShardClient client = clients.get(shard);
     if (client == null) {
-      completion.done(Outcome.REJECTED); // the local shard of a removed node
+      // A local shard has ended with its removed node.
+      completion.done(new QueueRef(0, shard).replicated() ? Outcome.REJECTED : Outcome.UNROUTED);
       return;
     }
     // publishers must not wait for dead letters, which have a limit of their own

@@ -5,13 +5,13 @@ package io.quorate.raftqueue.api.message;
  * order counts.
  */
 public enum Outcome {
-  /** All queues of a published message had been deleted: no queue has it. */
+  /** All queues of a published message were deleted, or lost with their nodes: no queue has it. */
   UNROUTED,
   /** Replicated on a majority. An ack or a requeue in a deleted queue counts too. */
   ACCEPTED,
   /**
-   * Not applied: a limit of the queue or its virtual host, a defect of its leader, or the queue is
-   * lost.
+   * Not applied: a limit of the queue or its virtual host, or a defect of its leader. Any operation
+   * but a publish is also rejected if its queue is lost.
    */
   REJECTED,
   /** The broker was closed before a confirm: the operation may have been applied. */
