@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
@@ -54,7 +55,7 @@ final class PendingOperations {
   private boolean urgent;
 
   private long lastBeforeAttached;
-  private long restarts;
+  private final AtomicLong restarts = new AtomicLong();
 
   /**
    * @param inFlightBytes receives the bytes of confirmed operations as negative numbers; the caller
@@ -227,12 +228,12 @@ final class PendingOperations {
     holdBack();
     lastSequence = sequence;
     lastUrgentSequence = sequence;
-    restarts++;
+    restarts.incrementAndGet();
   }
 
-  /** How often the shard has lost the session. */
+  /** How often the shard has lost the session. It needs no lock, because each publish may ask. */
   long restarts() {
-    return restarts;
+    return restarts.get();
   }
 
   void finishAll(Outcome outcome, List<Runnable> callbacks) {

@@ -134,8 +134,7 @@ public final class ShardClient {
    * @param bytes that count against the limits until the leader confirms
    */
   public void publish(Enqueue.Builder enqueue, long bytes, Completion completion) {
-    boolean isReplicated = new QueueRef(0, shard).replicated();
-    Completion then = isReplicated ? completion : countLossAsDeletion(completion);
+    Completion then = QueueRef.isReplicated(shard) ? completion : countLossAsDeletion(completion);
     submit(Operation.newBuilder().setEnqueue(enqueue), bytes, then, true);
   }
 
@@ -144,17 +143,12 @@ public final class ShardClient {
    * It counts as deleted, as it does when the next message is routed.
    */
   private Completion countLossAsDeletion(Completion completion) {
-    long before = lostSessions();
+    long before = operations.restarts();
     return outcome -> {
-      boolean isLoss = outcome == Outcome.REJECTED && (isAbandoned() || lostSessions() != before);
+      boolean isLoss =
+          outcome == Outcome.REJECTED && (isAbandoned() || operations.restarts() != before);
       completion.done(isLoss ? Outcome.UNROUTED : outcome);
     };
-  }
-
-  private long lostSessions() {
-    synchronized (lock) {
-      return operations.restarts();
-    }
   }
 
   /** Sends an operation that ends no delivery of this node. */

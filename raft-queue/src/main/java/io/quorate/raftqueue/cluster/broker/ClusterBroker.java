@@ -299,7 +299,7 @@ public final class ClusterBroker implements Broker {
     ShardClient client = clients.get(shard);
     if (client == null) {
       // A local shard has ended with its removed node.
-      completion.done(new QueueRef(0, shard).replicated() ? Outcome.REJECTED : Outcome.UNROUTED);
+      completion.done(QueueRef.isReplicated(shard) ? Outcome.REJECTED : Outcome.UNROUTED);
       return;
     }
     // publishers must not wait for dead letters, which have a limit of their own

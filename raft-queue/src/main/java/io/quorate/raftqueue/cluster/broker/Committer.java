@@ -334,7 +334,7 @@ final class Committer {
       return shards.firstKey();
     }
     return shards.entrySet().stream()
-        .filter(shard -> new QueueRef(0, shard.getKey()).replicated())
+        .filter(shard -> QueueRef.isReplicated(shard.getKey()))
         .max(Map.Entry.comparingByValue())
         .map(Map.Entry::getKey)
         .orElseGet(

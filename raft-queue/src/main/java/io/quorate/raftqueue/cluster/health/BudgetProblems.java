@@ -25,7 +25,7 @@ public record BudgetProblems(int node, PublisherFlowControl flowControl) impleme
   }
 
   private Problem problem(int shard, String cause) {
-    boolean isGroup = new QueueRef(0, shard).replicated();
+    boolean isGroup = QueueRef.isReplicated(shard);
     return Problem.notice(
         Problem.Kind.SHARD_OVER_BUDGET,
         node,

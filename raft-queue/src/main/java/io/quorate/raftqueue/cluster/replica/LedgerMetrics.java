@@ -18,7 +18,7 @@ final class LedgerMetrics {
   private final Map<Integer, List<Meter>> meters = new ConcurrentHashMap<>();
 
   void add(int shard, ShardReplica replica, MeterRegistry registry) {
-    String name = new QueueRef(0, shard).replicated() ? Integer.toString(shard) : "local";
+    String name = QueueRef.isReplicated(shard) ? Integer.toString(shard) : "local";
     List<Meter> added = new ArrayList<>();
     added.add(
         Gauge.builder("quorate.shard.messages", replica, one -> one.stats().messages())

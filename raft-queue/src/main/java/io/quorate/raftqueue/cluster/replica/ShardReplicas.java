@@ -258,7 +258,7 @@ public final class ShardReplicas implements ReplicaServices {
         onFailed.accept(e);
       }
     }
-    if (new QueueRef(0, shard).replicated()) {
+    if (QueueRef.isReplicated(shard)) {
       defects.onReplicaStopped(shard, index, queueIds, cause);
     } else {
       onFailed.accept(cause); // nobody else serves its queues, and a new process has none of them
@@ -282,7 +282,7 @@ public final class ShardReplicas implements ReplicaServices {
 
   @Override
   public void send(int shard, Operation operation, Consumer<Boolean> done) {
-    boolean replicated = new QueueRef(0, shard).replicated();
+    boolean replicated = QueueRef.isReplicated(shard);
     ShardClient client = clients.get(shard);
     if (client == null || (!replicated && members.isRemoved(QueueRef.nodeOfLocalShard(shard)))) {
       done.accept(!replicated); // a local shard has ended with its node
@@ -363,9 +363,7 @@ public final class ShardReplicas implements ReplicaServices {
   @Override
   public ReplicaStreams openStreams(
       int shard, EventLoop loop, Supplier<ReplicaStreams.@Nullable Applied> applied) {
-    return new QueueRef(0, shard).replicated()
-        ? streams.open(shard, loop, applied)
-        : ReplicaStreams.NONE;
+    return QueueRef.isReplicated(shard) ? streams.open(shard, loop, applied) : ReplicaStreams.NONE;
   }
 
   @Override

@@ -21,12 +21,16 @@ public record QueueRef(long id, int shard) {
     return -1 - shard;
   }
 
+  public static boolean isReplicated(int shard) {
+    return shard >= 0;
+  }
+
   /** Whether one of the references means this queue, in whatever shard. */
   public boolean isAmong(List<QueueRef> queues) {
     return queues.stream().anyMatch(other -> other.id == id);
   }
 
   public boolean replicated() {
-    return shard >= 0;
+    return isReplicated(shard);
   }
 }

@@ -61,7 +61,7 @@ public final class OutboxLeader extends ScheduledQueue {
         Outbox.operation(letter),
         isTaken -> {
           unanswered--;
-          isUnreachable = !isTaken && !new QueueRef(0, Outbox.target(id())).replicated();
+          isUnreachable = !isTaken && !QueueRef.isReplicated(Outbox.target(id()));
           done.accept(isTaken ? Fate.TAKEN : Fate.UNSETTLED);
           if (isUnreachable) {
             operations.endWaits(); // the node may never return, so no commit waits for it
