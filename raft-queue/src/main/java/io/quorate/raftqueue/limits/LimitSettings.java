@@ -50,7 +50,7 @@ public final class LimitSettings {
   public static final Setting<Duration> TRASH_RETENTION =
       GROUP.declare(
           "trash.retention",
-          ValueTypes.duration(Duration.ZERO, Duration.ofDays(30)),
+          ValueTypes.duration(Duration.ZERO, Duration.ofDays(3650)),
           "24h",
           "How long the trash keeps the messages of a purged or deleted queue. The trash takes at"
               + " most a tenth of the disk, and yields before any alarm. 0s turns it off and"
