@@ -51,6 +51,9 @@ class ReleasedDataTest {
 
   private static final String SESSION_EXPIRY = "mqtt.max-session-expiry";
 
+  /** With the default, a node would empty the trash of a sample that is older than a day. */
+  private static final String TRASH_RETENTION = "trash.retention";
+
   private static final String TEN_YEARS = "87600h";
 
   @TempDir Path directory;
@@ -66,8 +69,7 @@ class ReleasedDataTest {
     String origin = work.resolve("origin").toString();
     try (TestNodes node = startWithQuarantine(work, origin, PREFIXES.get(0), "shards", "2");
         Connection connection = node.connect(1)) {
-      new SampleMessages(connection, PREFIXES.get(0)).publishAll();
-      operations(node, connection, PREFIXES.get(0)).storeAll();
+      storeAll(node, connection, PREFIXES.get(0));
       quorate(node, "cluster", "backup", first);
     }
     String data = work.resolve("data").toString();
@@ -75,8 +77,7 @@ class ReleasedDataTest {
             startWithQuarantine(work, data, PREFIXES.get(1), "cluster.restore", first);
         Connection connection = node.connect(1)) {
       quorate(node, "definitions", "import", DEFINITIONS);
-      new SampleMessages(connection, PREFIXES.get(1)).publishAll();
-      operations(node, connection, PREFIXES.get(1)).storeAll();
+      storeAll(node, connection, PREFIXES.get(1));
       quorate(node, "cluster", "backup", work.resolve("backup").toString());
     }
     Path release = ReleaseSamples.own();
@@ -101,6 +102,14 @@ class ReleasedDataTest {
                   .toJson(read(node))
               + "\n");
     }
+  }
+
+  private static void storeAll(TestNodes node, Connection connection, String prefix)
+      throws Exception {
+    new SampleMessages(connection, prefix).publishAll();
+    operations(node, connection, prefix).storeAll();
+    removals(node, connection, prefix).storeAll();
+    api(node).succeed("PUT", tracedVhost(prefix), "{\"tracing\":true}");
   }
 
   /** Starts a new node twice, because a queue is set aside while the log is read again. */
@@ -140,7 +149,8 @@ class ReleasedDataTest {
           .removeIf(
               one -> one.getAsJsonObject().get("queue").getAsString().startsWith("mqtt-packets-"));
     }
-    Map<String, String> settings = Map.of(setting, directory.resolve(part).toString());
+    Map<String, String> settings =
+        Map.of(setting, directory.resolve(part).toString(), TRASH_RETENTION, TEN_YEARS);
     try (TestNodes node = TestNodes.start(directory, 1, settings)) {
       JsonObject now = read(node);
       removeInternalDefinitions(then);
@@ -156,6 +166,11 @@ class ReleasedDataTest {
               });
       if (part.equals("backup")) {
         checkPacketIdsAreReleasedOnce(node);
+      } else if (content.contains('"' + SampleRemovals.marker(PREFIXES.get(1)) + '"')) {
+        // The queues with the other prefix have come from a backup, which has no records.
+        try (Connection connection = node.connect(1)) {
+          removals(node, connection, PREFIXES.get(1)).checkRecordsAndAudit();
+        }
       }
     }
   }
@@ -255,6 +270,10 @@ class ReleasedDataTest {
         if (all.toString().contains('"' + SampleOperations.level3Marker(prefix) + '"')) {
           operations(node, connection, prefix).checkLevel3();
         }
+        if (all.toString().contains('"' + SampleRemovals.marker(prefix) + '"')) {
+          removals(node, connection, prefix).checkTrash();
+          assertThat(api(node).get(tracedVhost(prefix)).get("tracing").getAsBoolean()).isTrue();
+        }
       }
       for (JsonElement queue : all) {
         queues.add(readQueue(node, channel, queue.getAsJsonObject()));
@@ -296,6 +315,19 @@ class ReleasedDataTest {
   private static SampleOperations operations(TestNodes node, Connection connection, String prefix)
       throws IOException {
     return new SampleOperations(connection, command -> quorate(node, command), prefix);
+  }
+
+  private static SampleRemovals removals(TestNodes node, Connection connection, String prefix)
+      throws IOException {
+    return new SampleRemovals(connection, command -> quorate(node, command), api(node), prefix);
+  }
+
+  private static ApiCalls api(TestNodes node) {
+    return new ApiCalls(node.api(1), "guest:guest");
+  }
+
+  private static String tracedVhost(String prefix) {
+    return "vhosts/" + prefix + ".traced";
   }
 
   /** Runs a command of {@code quorate} and returns its output. */
