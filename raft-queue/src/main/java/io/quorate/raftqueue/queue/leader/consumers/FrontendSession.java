@@ -262,6 +262,12 @@ public final class FrontendSession {
     out().addReplies(reply);
   }
 
+  /** Sends a reply behind the deliveries made so far. Any other reply can overtake them. */
+  public void replyLast(Reply.Builder reply) {
+    flush();
+    reply(reply);
+  }
+
   public void confirm(long requestId) {
     reply(Reply.newBuilder().setId(requestId).setDone(Empty.getDefaultInstance()));
   }

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.queue.leader.fifo;
 import io.quorate.link.v1.ConsumerState;
 import io.quorate.link.v1.GetReply;
 import io.quorate.link.v1.Reply;
+import io.quorate.link.v1.StatsReply;
 import io.quorate.message.v1.Delivery;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.memory.MemoryBudget;
@@ -50,6 +51,7 @@ public final class Deliverer {
   private final FifoLeader queue;
   private final ArrayDeque<PendingGet> gets = new ArrayDeque<>(1);
   private final ArrayDeque<PendingCancel> cancels = new ArrayDeque<>(1);
+  private final CountReplies counts = new CountReplies();
 
   /** Whether the next message is being read from its page. */
   private boolean loading;
@@ -287,6 +289,7 @@ public final class Deliverer {
       }
       send(autoAcked, message.consumer(), message.get());
       confirmCancels(message.consumer());
+      counts.sendDue(queue.states.unacked());
     }
   }
 
@@ -435,6 +438,11 @@ public final class Deliverer {
     }
   }
 
+  /** Answers a request for the queue's figures, behind the deliveries that they count as made. */
+  void replyWhenSent(FrontendSession frontend, long requestId, StatsReply stats) {
+    counts.send(frontend, requestId, stats, queue.states.unacked());
+  }
+
   // ---- the last messages of a consumer
 
   void confirmWhenSent(Consumer consumer, long requestId) {
@@ -493,6 +501,7 @@ public final class Deliverer {
     queue.states.onDeleted();
     cancels.forEach(cancel -> cancel.consumer().frontend().confirmLast(cancel.requestId()));
     cancels.clear();
+    counts.sendDue(queue.states.unacked());
   }
 
   /**

@@ -51,7 +51,7 @@ public final class FifoRequests {
       case GET -> get(queue, frontend, id, request.getGet());
       case REDECLARE -> {
         queue.onRedeclared();
-        frontend.reply(Reply.newBuilder().setId(id).setStats(queue.statistics().ofQueue()));
+        queue.deliverer.replyWhenSent(frontend, id, queue.statistics().ofQueue());
       }
       case STATS -> {
         QueueStatistics statistics = queue.statistics();
@@ -59,7 +59,7 @@ public final class FifoRequests {
             request.getStats().getWithConsumers()
                 ? statistics.ofConsumers()
                 : statistics.inDetail();
-        frontend.reply(Reply.newBuilder().setId(id).setStats(stats));
+        queue.deliverer.replyWhenSent(frontend, id, stats);
       }
       case PEEK -> queue.shared.peeks().add(frontend, id, queue, request.getPeek());
       case PURGE -> {

@@ -81,6 +81,8 @@ public final class UnackedMessages {
   private final int[] marked = new int[MARKS.length];
 
   private long bytes;
+  private long autoAcksBegun;
+  private long autoAcksEnded;
 
   private final LongConsumer onReleased;
 
@@ -122,10 +124,13 @@ public final class UnackedMessages {
       return;
     }
     delivery.reserve(sign);
+    int autoAcks = delivery.autoAcked() == null ? 0 : 1;
     if (sign < 0) {
+      autoAcksEnded += autoAcks;
       delivery.consumer().onReleased();
       return;
     }
+    autoAcksBegun += autoAcks;
     delivery.consumer().frontend().unackedLimit.onAdded();
     if (delivery.consumer().unacked++ == 0) {
       delivery.consumer().idleSinceNanos = delivery.sinceNanos();
@@ -382,6 +387,16 @@ public final class UnackedMessages {
                 has(frontend, released, meant, position)
                     && !isRequeuing(position)
                     && positions.add(position));
+  }
+
+  /** Returns how many deliveries with auto-ack this leader has decided on so far. */
+  public long autoAcksBegun() {
+    return autoAcksBegun;
+  }
+
+  /** Returns how many of them no longer wait for their ack. */
+  public long autoAcksEnded() {
+    return autoAcksEnded;
   }
 
   /** Whether a message waits for its ack before it is sent to a consumer with auto-ack. */
