@@ -9,23 +9,26 @@ package io.quorate.raftqueue.raft.election;
 final class Arrears {
 
   private final long heartbeatMs;
-  private final long mostMs;
+  private final long timeoutMs;
   private long term;
   private long ms;
 
   /**
    * @param heartbeatMs the time between two heartbeats of a leader that is well
-   * @param mostMs the limit, which keeps a leader that has recovered from paying for long
+   * @param timeoutMs one gap counts for at most half of it, so that a single long pause does not
+   *     leave a leader without any margin. The arrears stay below three times this, so that a
+   *     leader that has recovered does not pay for long
    */
-  Arrears(long heartbeatMs, long mostMs) {
+  Arrears(long heartbeatMs, long timeoutMs) {
     this.heartbeatMs = heartbeatMs;
-    this.mostMs = mostMs;
+    this.timeoutMs = timeoutMs;
   }
 
   /** Counts the gap between two appends. The lease has ended in one that outlasts the promise. */
   void add(long ofTerm, long gapMs, long promiseMs) {
-    long changeMs = gapMs > promiseMs ? gapMs : -Math.min(gapMs, heartbeatMs);
-    ms = Math.max(0, Math.min(mostMs, ms(ofTerm) + changeMs));
+    long changeMs =
+        gapMs > promiseMs ? Math.min(gapMs, timeoutMs / 2) : -Math.min(gapMs, heartbeatMs);
+    ms = Math.max(0, Math.min(3 * timeoutMs, ms(ofTerm) + changeMs));
     term = ofTerm;
   }
 

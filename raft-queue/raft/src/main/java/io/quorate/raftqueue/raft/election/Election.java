@@ -150,7 +150,7 @@ public final class Election {
     this.clock = clock;
     this.suspects = suspects;
     this.replica = replica;
-    this.arrears = new Arrears(minMs / 2, 3L * maxMs);
+    this.arrears = new Arrears(minMs / 2, maxMs);
     this.promiseMs = minMs;
   }
 
@@ -242,12 +242,15 @@ public final class Election {
     }
   }
 
-  /** A silence and the arrears before it may add up to one and a half timeouts. */
+  /** A silence and the arrears before it may add up to the timeout. */
   private long timeoutMs(long connectedMs) {
     long fullMs = underLoad(connectedMs);
-    long leftMs = state == State.FOLLOWING ? fullMs * 3 / 2 - arrears.ms(replica.term()) : fullMs;
-    long allowedMs = replica.isGone(other) ? minMs : Math.min(fullMs, Math.max(minMs, leftMs));
+    long allowedMs = replica.isGone(other) ? minMs : Math.max(minMs, fullMs - arrearsMs());
     return Math.max(promiseMs - earlyMs(), allowedMs);
+  }
+
+  private long arrearsMs() {
+    return state == State.FOLLOWING ? arrears.ms(replica.term()) : 0;
   }
 
   /** A pre-vote binds nobody, so on a slow network it uses the last round trip of the promise. */
@@ -379,7 +382,9 @@ public final class Election {
       suspectLeader(now);
       return false;
     }
-    return state == State.VOTED || !suspects.contains(other, now);
+    // The candidate has timed out already, so smaller arrears confirm that the leader is late.
+    return state == State.VOTED
+        || (!suspects.contains(other, now) && arrearsMs() < underLoad(halfMs()));
   }
 
   /** A candidate asks for this replica's vote, and Raft has not seen the request yet. */

@@ -127,13 +127,34 @@ class ElectionTest implements Election.Replica {
       bePunctual(Suspects.SUSPECTED_MS);
       long beganMs = nowMs;
       for (long nextMs = nowMs; !tick(); ) {
-        assertThat(nowMs - beganMs).as("seed %d", seed).isLessThan(2_000);
+        assertThat(nowMs - beganMs).as("seed %d", seed).isLessThan(1_600);
         if (nowMs >= nextMs) {
           append(false);
           nextMs = nowMs + 240 + random.nextInt(600);
         }
       }
     }
+  }
+
+  @Test
+  void aFollowerWithHalfOfTheArrearsBacksOneThatHasTimedOut() {
+    append(false);
+    run(300);
+    append(false);
+    assertThat(election.grantPreVote(3, false)).isFalse();
+
+    run(300);
+    append(false);
+    assertThat(election.grantPreVote(3, false)).isTrue();
+  }
+
+  @Test
+  void oneLongPauseLeavesTheLeaderHalfOfTheTimeout() {
+    append(false);
+    run(MAX_MS - 100);
+    append(false);
+
+    assertThat(untilItStands()).isEqualTo(MAX_MS / 2);
   }
 
   @Test
