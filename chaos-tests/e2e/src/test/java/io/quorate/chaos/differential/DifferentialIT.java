@@ -65,7 +65,12 @@ class DifferentialIT {
     String listeners =
         "stream.listeners.tcp.1 = 127.0.0.1:%d\nstomp.listeners.tcp.1 = 127.0.0.1:%d\n"
             .formatted(streamPort, stompPort);
-    try (Cluster cluster = Cluster.start(ClusterOptions.named("differential").withNodes(1));
+    // A health check asks both brokers whether they have a port of their own for STOMP.
+    ClusterOptions options =
+        ClusterOptions.named("differential")
+            .withNodes(1)
+            .with("stomp.port", String.valueOf(HAS_ALL_PROTOCOLS ? ReservedPort.next() : 0));
+    try (Cluster cluster = Cluster.start(options);
         RabbitMq rabbitMq =
             RabbitMq.start(directory, PLUGINS, HAS_ALL_PROTOCOLS ? listeners : "")) {
       compare(
