@@ -135,7 +135,7 @@ final class FeatureChecker {
       return true;
     }
     if (rules.cacheSize() == 0 && rules.cacheTtl() == 0) {
-      return twin.removed || mayBeDoomed(twin) || wasAckHeld(twin, copy);
+      return twin.removed || mayBeDoomed(twin) || wasAckHeld(twin, copy) || wasTakenOver(twin);
     }
     List<TrackedMessage> all = stored.getOrDefault(twin.queue, List.of());
     long ageMs = sim.timeMs() + 2 * Simulation.CLOCK_ERROR_MS - published.get(twin.payload).atMs();
@@ -153,6 +153,21 @@ final class FeatureChecker {
   /** A key does not count while another shard decides its message's ack. */
   private boolean wasAckHeld(TrackedMessage twin, Published copy) {
     return copy.atMs() <= twin.heldUntilMs;
+  }
+
+  /** A key has one holder, so it passes to a copy that was stored while the twin's ack was held. */
+  private boolean wasTakenOver(TrackedMessage twin) {
+    long key = published.get(twin.payload).key();
+    boolean isTakenOver =
+        stored.getOrDefault(twin.queue, List.of()).stream()
+            .dropWhile(other -> !other.equals(twin))
+            .skip(1)
+            .map(later -> published.get(later.payload))
+            .anyMatch(later -> later.key() == key && wasAckHeld(twin, later));
+    if (isTakenOver) {
+      sim.note(Situation.KEY_HAS_PASSED_TO_COPY_OF_HELD_TWIN);
+    }
+    return isTakenOver;
   }
 
   void onDuplicate(long queue, String payload) {

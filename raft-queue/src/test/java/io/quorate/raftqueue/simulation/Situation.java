@@ -6,13 +6,16 @@ package io.quorate.raftqueue.simulation;
  */
 enum Situation {
   /** The leader knows no dead-letter exchange of that queue, so it must let nothing expire. */
-  NEW_LEADER_HAS_EXPIRED_MESSAGE_OF_DELETED_QUEUE(17),
+  NEW_LEADER_HAS_EXPIRED_MESSAGE_OF_DELETED_QUEUE(2),
 
   /** The leader has accepted the consumer, and deletes the queue during the last checks. */
-  TIMED_OUT_CONSUMER_IS_LAST_OF_AUTO_DELETE_QUEUE(2807),
+  TIMED_OUT_CONSUMER_IS_LAST_OF_AUTO_DELETE_QUEUE(1544),
 
   /** A takeover runs after its request has timed out, and ends a consumer that came later. */
-  TIMED_OUT_TAKEOVER_ENDS_CONSUMER(216);
+  TIMED_OUT_TAKEOVER_ENDS_CONSUMER(216),
+
+  /** The twin's transaction has failed, and a further copy is stored although the twin is back. */
+  KEY_HAS_PASSED_TO_COPY_OF_HELD_TWIN(1129);
 
   final long seed;
 
