@@ -269,13 +269,16 @@ public final class FrontendSession {
   }
 
   public void confirm(long requestId) {
-    reply(Reply.newBuilder().setId(requestId).setDone(Empty.getDefaultInstance()));
+    reply(done(requestId));
   }
 
   /** Confirms a cancel: deliveries made so far are sent first, and none after it. */
   public void confirmLast(long requestId) {
-    flush();
-    confirm(requestId);
+    replyLast(done(requestId));
+  }
+
+  private static Reply.Builder done(long requestId) {
+    return Reply.newBuilder().setId(requestId).setDone(Empty.getDefaultInstance());
   }
 
   /** Whether its requests for a queue have to go to another shard, or behind its operations. */
