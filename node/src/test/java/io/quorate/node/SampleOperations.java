@@ -24,6 +24,12 @@ final class SampleOperations {
   /** Runs a command of {@code quorate} and returns its output. */
   interface CommandLine {
     JsonObject run(String... command);
+
+    /** Splits the line at its spaces, after the prefix has taken the place of {@code %s}. */
+    @SuppressWarnings("AnnotateFormatMethod")
+    default JsonObject runLine(String line, String prefix) {
+      return run(line.formatted(prefix).split(" ", -1));
+    }
   }
 
   private static final long LONGEST_DELAY_MS = 0xffff_ffffL;
@@ -272,10 +278,8 @@ final class SampleOperations {
 
   // ---- steps
 
-  /** The prefix takes the place of {@code %s}. */
-  @SuppressWarnings("AnnotateFormatMethod")
   private JsonObject run(String command) {
-    return quorate.run(command.formatted(prefix).split(" ", -1));
+    return quorate.runLine(command, prefix);
   }
 
   private int shardOf(String queue) {

@@ -159,9 +159,7 @@ final class SampleRemovals {
     return object.getAsJsonObject().get(name).getAsString();
   }
 
-  /** The prefix takes the place of {@code %s}. */
-  @SuppressWarnings("AnnotateFormatMethod")
   private JsonObject run(String command) {
-    return quorate.run(command.formatted(prefix).split(" ", -1));
+    return quorate.runLine(command, prefix);
   }
 }
