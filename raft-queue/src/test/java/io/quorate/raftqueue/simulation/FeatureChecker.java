@@ -158,16 +158,22 @@ final class FeatureChecker {
   /** A key has one holder, so it passes to a copy that was stored while the twin's ack was held. */
   private boolean wasTakenOver(TrackedMessage twin) {
     long key = published.get(twin.payload).key();
-    boolean isTakenOver =
-        stored.getOrDefault(twin.queue, List.of()).stream()
-            .dropWhile(other -> !other.equals(twin))
-            .skip(1)
-            .map(later -> published.get(later.payload))
-            .anyMatch(later -> later.key() == key && wasAckHeld(twin, later));
+    boolean isTakenOver = keysStoredDuringHold(twin).contains(key);
     if (isTakenOver) {
       sim.note(Situation.KEY_HAS_PASSED_TO_COPY_OF_HELD_TWIN);
     }
     return isTakenOver;
+  }
+
+  /** The keys of the later messages of its queue that were published before its hold ended. */
+  List<Long> keysStoredDuringHold(TrackedMessage twin) {
+    return stored.getOrDefault(twin.queue, List.of()).stream()
+        .dropWhile(other -> !other.equals(twin))
+        .skip(1)
+        .map(later -> published.get(later.payload))
+        .filter(later -> wasAckHeld(twin, later))
+        .map(Published::key)
+        .toList();
   }
 
   void onDuplicate(long queue, String payload) {

@@ -62,6 +62,8 @@ final class KeyMutator {
               && twin.expiresAtMs < now
               && twin.unacked.stream().anyMatch(delivery -> sim.oracle().isHeld(twin, delivery));
       case KEY_ENDS_WITH_FAILED_HOLD -> twin.heldUntilMs >= 0 && twin.heldUntilMs < now;
+      case KEY_PASSES_TO_ANY_MESSAGE ->
+          twin.heldUntilMs < now && !sim.oracle().features().keysStoredDuringHold(twin).isEmpty();
       default -> false;
     };
   }

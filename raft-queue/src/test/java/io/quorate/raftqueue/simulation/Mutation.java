@@ -139,6 +139,8 @@ enum Mutation {
   KEY_EXPIRES_AT_CONSUMER("has its key", 517),
   /** A key does not count again after the transaction that held its message's ack has failed. */
   KEY_ENDS_WITH_FAILED_HOLD("has its key", 55),
+  /** A key ends because a message with another key was stored while its message's ack was held. */
+  KEY_PASSES_TO_ANY_MESSAGE("has its key", 55),
   /** A window forgets a key up to 40 ms too early. */
   WINDOW_TOO_SHORT("has its key", 43),
   /** A window has room for one key too few. */
@@ -212,7 +214,8 @@ enum Mutation {
       case ONE_DELIVERY_TOO_MANY -> isSmall && run.policies() && !run.keys() && !run.deadLetters();
       case KEY_ENDS_BEFORE_EXPIRY, KEY_EXPIRES_AT_CONSUMER, CANCELLATION_SPARES_TOO_MANY ->
           isSmall && run.keys() && run.firstRule() >= 0;
-      case KEY_ENDS_WITH_FAILED_HOLD -> isSmall && run.keys() && run.transactions();
+      case KEY_ENDS_WITH_FAILED_HOLD, KEY_PASSES_TO_ANY_MESSAGE ->
+          isSmall && run.keys() && run.transactions();
       case RATE_TOO_HIGH -> isSmall && run.keys() && !run.deadLetters();
       case WINDOW_TOO_SHORT,
           WINDOW_TOO_SMALL,
