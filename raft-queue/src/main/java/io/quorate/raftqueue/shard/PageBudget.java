@@ -90,7 +90,7 @@ public final class PageBudget {
     return Math.min(readAheadBytes, maxBytes / replicas.getAsInt() / 4);
   }
 
-  /** Maximum bytes of read-ahead in flight for each replica. */
+  /** Maximum bytes being read from pages for each replica. */
   long readingBytes() {
     return readingBytes;
   }

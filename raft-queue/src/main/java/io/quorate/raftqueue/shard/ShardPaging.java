@@ -93,7 +93,11 @@ final class ShardPaging {
   void endBurst(MessageStore store) {
     budget.onLargest(Math.max(largestOfBurst, store.pollLargestRead()), nanoClock);
     sweepIfDue(store);
+    count(store);
+    long aheadBytes = budget.isExceeded() ? 0 : budget.readAheadBytes();
     pageOut(store);
+    // Chunks must not arrive faster than they leave, but a consumer always gets its turn.
+    store.allowReads(aheadBytes, budget.isExceededBy(countedBytes) ? 0 : budget.readingBytes());
     isDiskBehind =
         store.writingBytes() >= budget.writingBytes()
             && budget.isFarExceededWith(store.writingBytes());
@@ -109,8 +113,6 @@ final class ShardPaging {
   }
 
   private void pageOut(MessageStore store) {
-    count(store);
-    store.limitReadAhead(budget.isExceeded() ? 0 : budget.readAheadBytes(), budget.readingBytes());
     if (store.pollWriteFailure()) {
       backOff();
     }

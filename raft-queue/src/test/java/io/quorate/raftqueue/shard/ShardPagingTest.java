@@ -11,11 +11,15 @@ import io.quorate.raftqueue.queue.storage.disk.DiskPages;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The bytes in flight to and from page files. The disk works only when a test runs its tasks. */
 class ShardPagingTest {
@@ -124,27 +128,74 @@ class ShardPagingTest {
   }
 
   @Test
-  void messagesBeyondTheReadingBytesStayOnDiskUnlessAConsumerWaits() {
+  void messagesBeyondTheReadingBytesStayOnDiskUntilAConsumerHasItsTurn() {
     while (store.pageOut(0)) {
       runTasks();
     }
     assertThat(store.pagedMessages()).isEqualTo(MESSAGES);
-    createPaging(
+    ShardPaging paging =
+        createPaging(
             SettingValues.DEFAULTS
                 .with(PagingSettings.PAGE_OUT_BYTES, 64 * LIMIT)
                 .with(PagingSettings.READ_AHEAD_BYTES, 16 * LIMIT)
-                .with(PagingSettings.READING_BYTES, LIMIT))
-        .endBurst(store);
+                .with(PagingSettings.READING_BYTES, LIMIT));
+    paging.endBurst(store);
 
     store.readAhead(queue, 1);
-    assertThat(store.readingBytes()).isBetween(LIMIT, LIMIT + CHUNK_BYTES);
     store.load(queue, MESSAGES, () -> {});
+    assertThat(store.readingBytes()).isBetween(LIMIT, LIMIT + CHUNK_BYTES);
 
+    runTasks();
+    paging.endBurst(store);
     runTasks();
     assertThat(store.readingBytes()).isZero();
     assertThat(queue.get(300)).as("read ahead").isNotNull();
     assertThat(queue.get(MESSAGES / 2)).as("beyond the limit").isNull();
     assertThat(queue.get(MESSAGES)).as("a consumer waits for it").isNotNull();
+  }
+
+  /** Some queues are deleted while they wait, and small chunks arrive faster than they leave. */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4, 5})
+  void manyQueuesThatLoadAtOnceStayWithinTheBudgetAndEachGetsItsTurn(long seed) {
+    Random random = new Random(seed);
+    int largest = 10_000 << seed;
+    List<QueueMessages> queues = new ArrayList<>();
+    while (store.bytes() < 32 * LIMIT) {
+      QueueMessages own = store.createQueue(2 + queues.size(), 1);
+      ByteString body = ByteString.copyFrom(new byte[random.nextInt(largest)]);
+      own.append(MessageStore.content(Message.newBuilder().setBody(body).build(), 1));
+      queues.add(own);
+    }
+    while (store.pageOut(0)) {
+      runTasks();
+    }
+    ShardPaging paging =
+        createPaging(
+            SettingValues.DEFAULTS
+                .with(PagingSettings.PAGE_OUT_BYTES, 4 * LIMIT)
+                .with(PagingSettings.READING_BYTES, LIMIT));
+    paging.endBurst(store);
+
+    List<QueueMessages> served = new ArrayList<>();
+    for (QueueMessages own : queues) {
+      store.load(
+          own,
+          1,
+          () -> {
+            assertThat(own.has(1) && own.get(1) == null).as("is still on disk").isFalse();
+            served.add(own);
+          });
+    }
+    while (!tasks.isEmpty()) {
+      if (random.nextInt(4) == 0) {
+        store.deleteQueue(queues.get(random.nextInt(queues.size())));
+      }
+      runTasks();
+      assertThat(store.pageableBytes()).isLessThan(6 * LIMIT);
+      paging.endBurst(store);
+    }
+    assertThat(served).containsExactlyInAnyOrderElementsOf(queues);
   }
 
   @Test
@@ -203,7 +254,7 @@ class ShardPagingTest {
       runTasks();
     }
 
-    store.limitReadAhead(LIMIT, LIMIT);
+    store.allowReads(LIMIT, LIMIT);
     store.readAhead(own, 1);
     assertThat(store.readingBytes()).isZero();
     store.load(own, 2, () -> {});

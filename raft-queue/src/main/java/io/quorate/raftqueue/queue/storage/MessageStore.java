@@ -349,7 +349,7 @@ public final class MessageStore {
   // ---- paging in
 
   /**
-   * Loads the message at a position into memory.
+   * Loads the message at a position into memory, when {@link #allowReads} leaves room for that.
    *
    * @param then called when it is loaded or removed; possibly at once
    */
@@ -366,11 +366,14 @@ public final class MessageStore {
   }
 
   /**
-   * @param bytesPerQueue maximum bytes of read-ahead of one queue
-   * @param bytesInFlight maximum bytes being read, of all queues
+   * Sets the limits of reads, and begins the loads that have waited for room. The owner calls it
+   * after each callback of the pages, once it has paged out what exceeds its budget.
+   *
+   * @param aheadBytes maximum bytes of read-ahead of one queue
+   * @param bytesInFlight maximum bytes being read, of all queues; 0 allows one chunk at a time
    */
-  public void limitReadAhead(long bytesPerQueue, long bytesInFlight) {
-    reader.limitReadAhead(bytesPerQueue, bytesInFlight);
+  public void allowReads(long aheadBytes, long bytesInFlight) {
+    reader.allow(aheadBytes, bytesInFlight);
   }
 
   /** The bytes of the largest chunk whose read has begun since the last call. */

@@ -90,6 +90,7 @@ final class PageCompactor {
       pages.copy(extents, copies -> onCopied(extents, copies));
     }
     while (!thinChunks.isEmpty()
+        && reader.hasRoom()
         && totals.readingBytes + totals.writingBytes < MAX_REWRITING_BYTES) {
       ChunkKey key = thinChunks.remove();
       Chunk chunk = key.queue().index().at(key.first());

@@ -7,9 +7,11 @@ import io.quorate.raftqueue.queue.storage.Pages.PageRead;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +21,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariant: a chunk becomes resident only when all its messages were read and verified. Until
  * then its waiting tasks wait. A chunk that cannot be read is damaged until it is repaired with the
- * messages of another replica. For one thread.
+ * messages of another replica.
+ *
+ * <p>Invariant: a load begins only while the reads in flight are within their limit. The consumers
+ * of thousands of queues can wait at once, and their chunks together would not fit into the heap.
+ * For one thread.
  */
 final class PageReader {
 
@@ -30,6 +36,10 @@ final class PageReader {
   private final Totals totals;
   private final IdleChunks idle;
   private final Map<ChunkKey, List<Runnable>> waiting = new LinkedHashMap<>();
+
+  /** The chunks that tasks wait for, and whose reads have not begun. */
+  private final Set<ChunkKey> line = new LinkedHashSet<>();
+
   private MessageStore.DamageListener listener = (queue, first, positions, failure) -> {};
   private long maxAheadBytes = 1 << 20;
   private long maxReadingBytes = 8 << 20;
@@ -54,8 +64,22 @@ final class PageReader {
       then.run();
       return;
     }
-    waiting.computeIfAbsent(new ChunkKey(queue, chunk.first), key -> new ArrayList<>(1)).add(then);
-    read(queue, chunk);
+    ChunkKey key = new ChunkKey(queue, chunk.first);
+    waiting.computeIfAbsent(key, any -> new ArrayList<>(1)).add(then);
+    if (hasRoom()) {
+      read(queue, chunk);
+    } else if (!chunk.reading) {
+      line.add(key);
+    }
+  }
+
+  /** Whether a further read would begin at once. */
+  boolean hasRoom() {
+    return line.isEmpty() && isWithinLimit();
+  }
+
+  private boolean isWithinLimit() {
+    return totals.readingBytes == 0 || totals.readingBytes < maxReadingBytes;
   }
 
   long pollLargestRead() {
@@ -64,10 +88,20 @@ final class PageReader {
     return bytes;
   }
 
-  /** As {@link MessageStore#limitReadAhead}. */
-  void limitReadAhead(long bytesPerQueue, long bytesInFlight) {
-    maxAheadBytes = bytesPerQueue;
+  /** As {@link MessageStore#allowReads}. */
+  void allow(long aheadBytes, long bytesInFlight) {
+    maxAheadBytes = aheadBytes;
     maxReadingBytes = bytesInFlight;
+    while (!line.isEmpty() && isWithinLimit()) {
+      ChunkKey key = line.iterator().next();
+      line.remove(key);
+      Chunk chunk = key.queue().index().at(key.first());
+      if (chunk == null) {
+        runWaiting(key);
+      } else {
+        read(key.queue(), chunk);
+      }
+    }
   }
 
   /** As {@link MessageStore#readAhead}; does the work once for each chunk. */
@@ -83,7 +117,7 @@ final class PageReader {
     queue.readAheadFrom = current.first;
     long left = idle.beginChunk(queue) ? maxAheadBytes : 0;
     Chunk chunk = queue.index().after(current.first);
-    while (chunk != null && left > 0 && totals.readingBytes < maxReadingBytes) {
+    while (chunk != null && left > 0 && hasRoom()) {
       left -= chunk.bytes;
       // A larger message is read when its consumer has room for it.
       if (!chunk.resident && chunk.bytes <= maxReadingBytes + Chunk.FULL_BYTES) {
@@ -213,6 +247,7 @@ final class PageReader {
   }
 
   private void runWaiting(ChunkKey key) {
+    line.remove(key);
     List<Runnable> tasks = waiting.remove(key);
     if (tasks != null) {
       tasks.forEach(Runnable::run);
