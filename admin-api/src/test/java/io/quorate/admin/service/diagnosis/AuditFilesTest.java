@@ -54,4 +54,45 @@ class AuditFilesTest {
           .containsExactlyInAnyOrder("1 lines left out", "kept");
     }
   }
+
+  @Test
+  void refusalsThatWereOnlyCountedLeaveAGapThroughARestart() {
+    try (AuditFiles files = new AuditFiles(directory, 1)) {
+      refuse(500);
+      assertThat(refusalsIn(files)).isEqualTo(500);
+      refuse(500);
+    }
+    refuse(500);
+
+    try (AuditFiles files = new AuditFiles(directory, 1)) {
+      assertThat(refusalsIn(files)).isEqualTo(1_000);
+    }
+  }
+
+  @Test
+  void anEarlierFloodOfTheProcessCostsNewFilesNoLine() {
+    refuse(500);
+
+    try (AuditFiles files = new AuditFiles(directory, 1)) {
+      refuse(1);
+
+      assertThat(files.find("", 0, 10).join().lines())
+          .map(AuditLine::outcome)
+          .containsExactly("wrong password");
+    }
+  }
+
+  private static void refuse(int logins) {
+    for (int i = 0; i < logins; i++) {
+      AuditLog.write("login", "wrong password", "ann", "", "");
+    }
+  }
+
+  private static int refusalsIn(AuditFiles files) {
+    return files.find("", 0, 10_000).join().lines().stream()
+        .mapToInt(
+            line ->
+                line.action().equals("gap") ? Integer.parseInt(line.details().split(" ")[0]) : 1)
+        .sum();
+  }
 }

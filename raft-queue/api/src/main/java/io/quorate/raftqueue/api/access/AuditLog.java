@@ -35,11 +35,15 @@ public final class AuditLog {
 
   /**
    * Passes each further line of this process to a keeper, which must not block, until the result is
-   * run.
+   * run. For each refusal of that time, and for no other, the keeper gets a line or a count.
    */
   public static Runnable keepWith(BiConsumer<Topic, String> keeper) {
+    endCount();
     KEEPERS.add(keeper);
-    return () -> KEEPERS.remove(keeper);
+    return () -> {
+      flush();
+      KEEPERS.remove(keeper);
+    };
   }
 
   /** The line that stands for lines which were only counted. */
@@ -56,11 +60,15 @@ public final class AuditLog {
     }
   }
 
+  private static synchronized void endCount() {
+    flush();
+    refusals = 0;
+  }
+
   private static synchronized boolean isFlood(long now) {
     if (now / 10_000 != window) {
-      flush();
+      endCount();
       window = now / 10_000;
-      refusals = 0;
     }
     return ++refusals > MAX_REFUSALS;
   }
