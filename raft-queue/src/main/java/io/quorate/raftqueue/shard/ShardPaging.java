@@ -96,8 +96,8 @@ final class ShardPaging {
     count(store);
     long aheadBytes = budget.isExceeded() ? 0 : budget.readAheadBytes();
     pageOut(store);
-    // Chunks must not arrive faster than they leave, but a consumer always gets its turn.
-    store.allowReads(aheadBytes, budget.isExceededBy(countedBytes) ? 0 : budget.readingBytes());
+    // Chunks must not arrive faster than they leave. A limit of one byte reads one at a time.
+    store.allowReads(aheadBytes, budget.isExceededBy(countedBytes) ? 1 : budget.readingBytes());
     isDiskBehind =
         store.writingBytes() >= budget.writingBytes()
             && budget.isFarExceededWith(store.writingBytes());

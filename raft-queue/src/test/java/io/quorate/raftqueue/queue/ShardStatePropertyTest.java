@@ -327,7 +327,7 @@ class ShardStatePropertyTest {
             state.store().compact();
             peek(state);
           }
-          default -> state.store().allowReads(random.nextInt(2_000), random.nextInt(2_000));
+          default -> state.store().allowReads(random.nextInt(2_000), 1 + random.nextInt(2_000));
         }
       }
       for (int i = random.nextInt(6); i > 0 && !tasks.isEmpty(); i--) {

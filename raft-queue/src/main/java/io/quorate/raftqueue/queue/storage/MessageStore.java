@@ -370,7 +370,7 @@ public final class MessageStore {
    * after each callback of the pages, once it has paged out what exceeds its budget.
    *
    * @param aheadBytes maximum bytes of read-ahead of one queue
-   * @param bytesInFlight maximum bytes being read, of all queues; 0 allows one chunk at a time
+   * @param bytesInFlight no further chunk is read while so many bytes of all queues are; positive
    */
   public void allowReads(long aheadBytes, long bytesInFlight) {
     reader.allow(aheadBytes, bytesInFlight);

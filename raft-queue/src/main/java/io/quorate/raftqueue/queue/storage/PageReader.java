@@ -79,7 +79,7 @@ final class PageReader {
   }
 
   private boolean isWithinLimit() {
-    return totals.readingBytes == 0 || totals.readingBytes < maxReadingBytes;
+    return totals.readingBytes < maxReadingBytes;
   }
 
   long pollLargestRead() {

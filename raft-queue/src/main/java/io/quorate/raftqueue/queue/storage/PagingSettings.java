@@ -45,8 +45,8 @@ public final class PagingSettings {
           "paging.reading-bytes",
           ValueTypes.bytes(64 * KIB, GIB),
           "8MiB",
-          "Maximum bytes that each replica reads from page files at the same time. Further "
-              + "queues wait in turn for their next messages.");
+          "Maximum bytes that each replica reads from page files for consumers at the same "
+              + "time. Further queues wait in turn for their next messages.");
 
   public static final Setting<Long> WRITING_BYTES =
       GROUP.declare(
