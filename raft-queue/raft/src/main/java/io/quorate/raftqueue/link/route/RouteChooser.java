@@ -177,9 +177,10 @@ public final class RouteChooser {
       return false;
     }
     if (peer.knocks >= KNOCKS) {
-      // What was heard before the first knock may have been the last words of the node.
+      // What was heard before the first knock may have been the last words of the node, and what
+      // was heard after the last knock may be its first words after an outage.
       int lateWitness = findWitness(node, Math.max(peer.firstKnockMs, nowMs - WITNESS_MS), DIRECT);
-      if (lateWitness != DIRECT) {
+      if (lateWitness != DIRECT && !isWitness(lateWitness, node, nowMs - TICK_MS + 1)) {
         change(peer, lateWitness, nowMs);
         return false;
       }

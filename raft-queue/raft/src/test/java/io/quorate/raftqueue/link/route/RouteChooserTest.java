@@ -198,6 +198,22 @@ class RouteChooserTest {
   }
 
   @Test
+  void aNodeThatReturnsJustAfterAKnockChangesNoRoute() {
+    forSeeds(
+        3,
+        network -> {
+          for (int outageMs = 600; outageMs < 2_500; outageMs += STEP_MS) {
+            network.cut(1, 2);
+            network.cut(2, 3);
+            network.run(outageMs);
+            network.cuts.clear();
+            network.run(2_000);
+          }
+          assertThat(network.changes).isZero();
+        });
+  }
+
+  @Test
   void aPathThatOpensConnectionsAndCarriesNothingIsGivenUp() {
     forSeeds(
         3,
