@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 
 /**
  * What the clients of one node have done with messages since it started, by virtual host and by
@@ -55,6 +56,10 @@ public final class MessageCounts {
         vhost.addTo(ofDeleted);
       }
     }
+    Predicate<Client> isGone =
+        client -> !Client.isPresent(catalog, client.vhost(), client.vhostId());
+    clients.forget(isGone);
+    unroutableKeys.forget(isGone);
   }
 
   /** Of the whole node, by label. */

@@ -1,7 +1,6 @@
 package io.quorate.raftqueue.api.stats;
 
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,14 +51,26 @@ public final class TrafficByClient {
     ClientTraffic known = unconnected.get(client);
     if (known == null) {
       if (unconnected.size() == MAX_UNCONNECTED) {
-        Iterator<ClientTraffic> oldest = unconnected.values().iterator();
-        oldest.next().end(null, 0);
-        oldest.remove();
+        drop(unconnected.values().iterator().next());
       }
       known = new ClientTraffic(client, this);
       unconnected.put(client, known);
     }
     return known;
+  }
+
+  /** Drops those clients without a connection whose figures nobody can ask for any more. */
+  synchronized void forget(Predicate<Client> isGone) {
+    for (ClientTraffic traffic : List.copyOf(unconnected.values())) {
+      if (isGone.test(traffic.client())) {
+        drop(traffic);
+      }
+    }
+  }
+
+  private void drop(ClientTraffic traffic) {
+    unconnected.remove(traffic.client());
+    traffic.end(null, 0);
   }
 
   /** Null if the channel has had no message. */

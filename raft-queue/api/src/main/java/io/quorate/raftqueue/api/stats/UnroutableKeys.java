@@ -3,6 +3,7 @@ package io.quorate.raftqueue.api.stats;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * The latest routing keys that no queue was bound for, on one node. Each exchange has its own few,
@@ -51,6 +52,11 @@ public final class UnroutableKeys {
         .compute(
             new OfUser(key, client.user(), client.userId()),
             (any, known) -> new Key(key, client, known == null ? 1 : known.messages() + 1, timeMs));
+  }
+
+  /** Drops the keys of each exchange whose clients are all gone. */
+  synchronized void forget(Predicate<Client> isGone) {
+    exchanges.values().removeIf(keys -> keys.values().stream().map(Key::client).allMatch(isGone));
   }
 
   public synchronized List<Key> of(String vhost, long vhostId, String exchange) {

@@ -85,6 +85,29 @@ class TrafficByClientTest {
   }
 
   @Test
+  void forgottenClientsReturnTheirRoomAndTheOthersStay() {
+    Client gone = client("gone", 1).asClosed();
+    Client stays = client("stays", 1).asClosed();
+    for (int id = 1; id <= 100; id++) {
+      node.ofUnconnected(gone).onDelivered(MessageEvent.DELIVER, id, 0);
+    }
+    node.ofUnconnected(stays).onDelivered(MessageEvent.DELIVER, 1, 0);
+    UnroutableKeys keys = new UnroutableKeys();
+    keys.add(gone, "x", "typo", 1);
+    keys.add(stays, "y", "typo", 1);
+
+    node.forget(gone::equals);
+    keys.forget(gone::equals);
+
+    assertThat(flows(0)).map(Flow::client).containsExactly(stays);
+    for (int i = 0; i < TrafficByClient.SHARED_FLOWS; i++) {
+      assertThat(node.borrowFlow()).as("all room has returned").isTrue();
+    }
+    assertThat(keys.of("/", 1, "x")).isEmpty();
+    assertThat(keys.of("/", 1, "y")).hasSize(1);
+  }
+
+  @Test
   void idleFlowsMakeRoom() {
     ClientTraffic traffic = node.open(client("a", 1));
     for (int id = 1; id <= 1_000; id++) {
