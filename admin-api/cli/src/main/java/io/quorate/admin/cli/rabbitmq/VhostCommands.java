@@ -2,6 +2,7 @@ package io.quorate.admin.cli.rabbitmq;
 
 import static io.quorate.admin.cli.rabbitmq.NodeApi.path;
 
+import io.quorate.admin.cli.Table;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -36,6 +37,10 @@ final class VhostCommands {
     call.announce((isOn ? "Starting" : "Stopping") + " tracing for vhost", call.vhost());
     if (isOn || call.hasVhost(call.vhost())) {
       call.api().put(path("vhosts", call.requireVhost(call.vhost())), Map.of("tracing", isOn));
+    }
+    if (!call.printer().isJson()) {
+      String state = isOn ? "enabled" : "disabled";
+      call.printer().println("Trace " + state + " for vhost " + Table.printable(call.vhost()));
     }
   }
 
