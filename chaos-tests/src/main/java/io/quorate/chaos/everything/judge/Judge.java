@@ -231,7 +231,11 @@ public final class Judge {
     Span span = Span.of(message.publish());
     Set<String> queues = topology.route(message.publish()).possible();
     if (queues.stream()
-            .noneMatch(queue -> traffic.canRefuse(queue, span) || topology.canEnd(queue, span))
+            .noneMatch(
+                queue ->
+                    traffic.canRefuse(queue, span)
+                        || topology.canEnd(queue, span)
+                        || isStartingInRabbitMq(queue, span))
         && !traffic.canExceedQuota(1, span)) {
       report(
           steps.of(Verb.QUOTA).findAny().isPresent()
@@ -241,6 +245,15 @@ public final class Judge {
           message.number(),
           queues);
     }
+  }
+
+  /** RabbitMQ routes to a new quorum queue before the queue can take messages. */
+  private boolean isStartingInRabbitMq(String queue, Span span) {
+    return steps.isOfRabbitMq()
+        && steps
+            .changes(queue, Verb.DECLARE)
+            .filter(step -> step.action().text("x-queue-type").equals("quorum"))
+            .anyMatch(step -> Span.of(step).overlaps(span));
   }
 
   private void reportLoss(Message message, Search search, String known) {

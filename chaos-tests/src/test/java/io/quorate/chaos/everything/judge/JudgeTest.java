@@ -17,6 +17,7 @@ import io.quorate.chaos.everything.journal.Verb;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -69,6 +70,18 @@ class JudgeTest {
     }
     inRabbitMq(queue("x-max-length-bytes", 31)).publish("q", 2).ack("q", 1).isAllowed();
     inRabbitMq(queue().policy("max-length", 1)).publish("q", 2).ack("q", 1).isAllowed();
+  }
+
+  @Test
+  void onlyRabbitMqRefusesMessagesWhileItDeclaresAQuorumQueue() {
+    BiFunction<Planted, String, Planted> declare =
+        (history, type) -> history.then(Verb.DECLARE, "new", "x-queue-type", type);
+    UnaryOperator<Planted> refuse = history -> history.publish("new", 1).answered(Verb.NACKED);
+
+    refuse.apply(declare.apply(inRabbitMq(queue()), "quorum").meanwhile()).isAllowed();
+    refuse.apply(declare.apply(inRabbitMq(queue()), "quorum")).isForbidden();
+    refuse.apply(declare.apply(inRabbitMq(queue()), "classic").meanwhile()).isForbidden();
+    refuse.apply(declare.apply(queue(), "quorum").meanwhile()).isForbidden();
   }
 
   @Test
