@@ -370,7 +370,7 @@ public final class MessageStore {
    * after each callback of the pages, once it has paged out what exceeds its budget.
    *
    * @param aheadBytes maximum bytes of read-ahead of one queue
-   * @param bytesInFlight no further chunk is read while so many bytes of all queues are; positive
+   * @param bytesInFlight a read begins only while all queues together read fewer bytes; at least 1
    */
   public void allowReads(long aheadBytes, long bytesInFlight) {
     reader.allow(aheadBytes, bytesInFlight);
