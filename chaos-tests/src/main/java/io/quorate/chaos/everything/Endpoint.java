@@ -27,4 +27,8 @@ public record Endpoint(
                     cluster.admin(node)))
         .toList();
   }
+
+  boolean isOfRabbitMq() {
+    return admin == null;
+  }
 }

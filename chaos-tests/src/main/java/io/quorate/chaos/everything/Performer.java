@@ -163,7 +163,9 @@ final class Performer implements AutoCloseable {
       record(attempt.action.as(Verb.RETURNED), start, Outcome.OK, attempt.returned, note);
     }
     if (!attempt.nacked.isEmpty()) {
-      record(attempt.action.as(Verb.NACKED), start, Outcome.OK, attempt.nacked, note);
+      Action nack = attempt.action.as(Verb.NACKED);
+      Action signed = attempt.node.isOfRabbitMq() ? nack.with("rabbitmq", true) : nack;
+      record(signed, start, Outcome.OK, attempt.nacked, note);
     }
     return step;
   }

@@ -30,7 +30,7 @@ public enum Verb {
   PUBLISH,
   /** The messages of a publish that came back as unroutable. */
   RETURNED,
-  /** The messages of a publish that got a nack. */
+  /** The messages of a publish that got a nack; with {@code rabbitmq} if that broker sent it. */
   NACKED,
   /**
    * Receives messages, and gives each the {@code answer} ack, reject, requeue, none, or auto for

@@ -235,7 +235,7 @@ public final class Judge {
                 queue ->
                     traffic.canRefuse(queue, span)
                         || topology.canEnd(queue, span)
-                        || isStartingInRabbitMq(queue, span))
+                        || isStartingInRabbitMq(queue, message))
         && !traffic.canExceedQuota(1, span)) {
       report(
           steps.of(Verb.QUOTA).findAny().isPresent()
@@ -248,12 +248,18 @@ public final class Judge {
   }
 
   /** RabbitMQ routes to a new quorum queue before the queue can take messages. */
-  private boolean isStartingInRabbitMq(String queue, Span span) {
-    return steps.isOfRabbitMq()
+  private boolean isStartingInRabbitMq(String queue, Message message) {
+    Span publishing = Span.waitedFor(message.publish());
+    return steps
+            .of(Verb.NACKED)
+            .anyMatch(
+                nack -> nack.action().has("rabbitmq") && nack.messages().contains(message.number()))
+        && !topology.isPresent(queue, publishing)
         && steps
             .changes(queue, Verb.DECLARE)
             .filter(step -> step.action().text("x-queue-type").equals("quorum"))
-            .anyMatch(step -> Span.of(step).overlaps(span));
+            .map(Span::waitedFor)
+            .anyMatch(publishing::overlaps);
   }
 
   private void reportLoss(Message message, Search search, String known) {

@@ -19,6 +19,11 @@ record Span(long from, long to) {
     return new Span(step.start(), step.outcome() == Outcome.UNKNOWN ? NEVER : step.end());
   }
 
+  /** When the client waited for the answer to a step, also if none came. */
+  static Span waitedFor(Step step) {
+    return new Span(step.start(), step.end());
+  }
+
   static Span since(long from) {
     return new Span(from, NEVER);
   }

@@ -125,7 +125,7 @@ final class Topology {
     return Stream.concat(deletions(name), expiries(name).stream()).anyMatch(span::overlaps);
   }
 
-  private boolean isPresent(String name, Span span) {
+  boolean isPresent(String name, Span span) {
     return steps
         .on(name, Verb.DECLARE, Verb.DECLARE_TEMPORARY, Verb.DECLARE_EXCHANGE)
         .anyMatch(

@@ -17,7 +17,6 @@ import io.quorate.chaos.everything.journal.Verb;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -74,14 +73,21 @@ class JudgeTest {
 
   @Test
   void onlyRabbitMqRefusesMessagesWhileItDeclaresAQuorumQueue() {
-    BiFunction<Planted, String, Planted> declare =
-        (history, type) -> history.then(Verb.DECLARE, "new", "x-queue-type", type);
-    UnaryOperator<Planted> refuse = history -> history.publish("new", 1).answered(Verb.NACKED);
+    UnaryOperator<Planted> declare =
+        history -> history.then(Verb.DECLARE, "new", "x-queue-type", "quorum");
+    Supplier<Planted> declared = () -> declare.apply(inRabbitMq(queue()));
+    UnaryOperator<Planted> refuse =
+        history -> history.publish("new", 1).answered(Verb.NACKED, "rabbitmq", true);
 
-    refuse.apply(declare.apply(inRabbitMq(queue()), "quorum").meanwhile()).isAllowed();
-    refuse.apply(declare.apply(inRabbitMq(queue()), "quorum")).isForbidden();
-    refuse.apply(declare.apply(inRabbitMq(queue()), "classic").meanwhile()).isForbidden();
-    refuse.apply(declare.apply(queue(), "quorum").meanwhile()).isForbidden();
+    refuse.apply(declared.get().meanwhile()).isAllowed();
+    refuse.apply(declare.apply(declared.get().then(Verb.DELETE, "new")).meanwhile()).isAllowed();
+    refuse.apply(declared.get()).isForbidden();
+    refuse.apply(declared.get().but(Outcome.UNKNOWN)).isForbidden();
+    refuse.apply(declare.apply(declared.get()).meanwhile()).isForbidden();
+    refuse
+        .apply(inRabbitMq(queue()).then(Verb.DECLARE, "new", "x-queue-type", "classic").meanwhile())
+        .isForbidden();
+    declared.get().meanwhile().publish("new", 1).answered(Verb.NACKED).isForbidden();
   }
 
   @Test

@@ -91,9 +91,9 @@ final class Planted {
   }
 
   /** The messages of the last publish were returned or nacked instead. */
-  Planted answered(Verb answer) {
+  Planted answered(Verb answer, Object... details) {
     Step publish = steps.get(steps.size() - 1);
-    return but(Outcome.OK).add(publish.action().as(answer), publish.messages());
+    return but(Outcome.OK).add(publish.action().as(answer).with(details), publish.messages());
   }
 
   Planted take(String queue, String answer, Integer... messages) {
