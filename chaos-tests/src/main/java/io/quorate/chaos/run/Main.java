@@ -478,6 +478,10 @@ public final class Main implements Callable<Integer> {
         runs = all.filter(run -> Files.exists(run.resolve(HistoryWriter.FILE))).sorted().toList();
       }
     }
+    if (runs.isEmpty()) {
+      throw new IllegalArgumentException(
+          "neither %s nor a folder in it has a run's %s".formatted(folder, HistoryWriter.FILE));
+    }
     Verdict worst = Verdict.VALID;
     for (Path run : runs) {
       if (Files.exists(run.resolve(Journal.FILE))) {

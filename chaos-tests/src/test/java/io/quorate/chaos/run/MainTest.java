@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.quorate.chaos.cluster.Provider;
 import io.quorate.chaos.fault.Fault;
 import io.quorate.chaos.workload.Workloads;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -49,6 +51,11 @@ class MainTest {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Main.parts("--provider", "containers"))
         .withMessageContaining("takes only");
+  }
+
+  @Test
+  void aFolderWithoutARunDoesNotPassARecheck(@TempDir Path folder) {
+    assertThat(Main.execute("--recheck", folder.toString())).isEqualTo(2);
   }
 
   @Test
