@@ -101,6 +101,9 @@ final class AvailabilityChecker extends Checker {
     private final long size;
     private final boolean membersChange;
 
+    /** When each channel was open. */
+    private final Map<Integer, Long> opened = new HashMap<>();
+
     Nodes(History history) {
       faults = history.disturbances().faults();
       size =
@@ -110,6 +113,7 @@ final class AvailabilityChecker extends Checker {
               .distinct()
               .count();
       membersChange = history.phaseStart("membership") >= 0;
+      history.all(Kind.OPEN).forEach(open -> opened.put(open.channel(), open.end()));
     }
 
     /** Whether a fault harms its victims at some time of an interval. */
@@ -143,6 +147,15 @@ final class AvailabilityChecker extends Checker {
     }
 
     /**
+     * When the wait for a confirm begins to count. For a message that has waited at a victim and
+     * was published again, that is when its last channel was open.
+     */
+    private long start(Operation publish) {
+      long moved = Math.max(publish.start(), opened.getOrDefault(publish.channel(), 0L));
+      return isHealthy(publish.firstNode(), publish.start(), moved) ? publish.start() : moved;
+    }
+
+    /**
      * Since when a publisher has been at healthy nodes, at the end of a gap. Clients move to other
      * nodes after a failure, and can all be at the next victim.
      */
@@ -161,7 +174,7 @@ final class AvailabilityChecker extends Checker {
                               : next));
       return arrivals.values().stream()
           .filter(first -> isHealthy(first.node(), from, to))
-          .mapToLong(first -> Math.max(from, first.start()))
+          .mapToLong(first -> Math.max(from, start(first)))
           .min()
           .orElse(to);
     }
@@ -169,9 +182,9 @@ final class AvailabilityChecker extends Checker {
     /** Since when a publisher at a healthy node has waited for a confirm, at the end of a gap. */
     long waitingSince(List<Operation> publishes, long from, long to) {
       return publishes.stream()
-          .filter(publish -> publish.start() >= from && publish.start() < to)
-          .filter(publish -> isHealthy(publish.node(), publish.start(), to))
-          .mapToLong(Operation::start)
+          .filter(publish -> start(publish) >= from && start(publish) < to)
+          .filter(publish -> isHealthy(publish.node(), start(publish), to))
+          .mapToLong(this::start)
           .min()
           .orElse(to);
     }

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The events of an operation in one; see {@link Event} and {@link Kind} for the fields.
  *
+ * @param firstNode where it began; it differs from the node if a message was published again
  * @param target empty if none
  * @param crc of the message's body
  * @param start nanoseconds since the start of the history
@@ -21,6 +22,7 @@ public record Operation(
     Outcome outcome,
     String process,
     int node,
+    int firstNode,
     int channel,
     String target,
     @Nullable Message message,
@@ -55,6 +57,7 @@ public record Operation(
         },
         client.process(),
         client.node(),
+        first.node(),
         client.channel(),
         first.target() == null ? "" : first.target(),
         value == null ? null : value.message(),

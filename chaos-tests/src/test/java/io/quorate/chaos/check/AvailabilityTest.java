@@ -4,6 +4,7 @@ import static io.quorate.chaos.check.TestHistory.history;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Set;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /** Confirms by healthy majorities, by minorities and after faults. */
@@ -178,6 +179,20 @@ class AvailabilityTest {
     }
     history.endFault("partition-one", "2 | 1 3").pause(6000).queue("q").publishAt(2, 1, 40, 5);
     assertThat(verdict(history.queue("r").publishAt(1, 0, 40, 5))).isEqualTo(Verdict.VALID);
+  }
+
+  @Test
+  void countsTheWaitOfAMessageThatIsPublishedAgainOnlyAtHealthyNodes() {
+    Supplier<TestHistory> cutOff =
+        () ->
+            history().observeTerm(2, "0", 1, "").publishAt(1, 0, 0, 5).beginFault("link", "node 1");
+
+    assertThat(verdict(cutOff.get().publishAndMove(0, 1, 1, 14_000, 3, 5)))
+        .isEqualTo(Verdict.VALID);
+    assertThat(verdict(cutOff.get().publishAndMove(0, 1, 1, 1000, 3, 12_000)))
+        .isEqualTo(Verdict.INVALID);
+    assertThat(verdict(cutOff.get().publishAndMove(0, 1, 2, 7000, 3, 7000)))
+        .isEqualTo(Verdict.INVALID);
   }
 
   @Test

@@ -121,6 +121,15 @@ final class TestHistory {
     return add(event).pause(millis - 1).add(event.then(end));
   }
 
+  /** It waits at one node, and is published again on a new channel at another, which confirms. */
+  TestHistory publishAndMove(int publisher, int counter, int from, long waited, int to, long more) {
+    String process = "publisher-" + publisher;
+    Event event = beginPublish(publisher, counter).by(process, from, 100 + publisher);
+    add(event).pause(waited);
+    add(begin(Kind.OPEN, 200 + publisher).by(process, to, 200 + publisher), EventType.OK);
+    return pause(more).add(event.then(EventType.OK).by(process, to, 200 + publisher));
+  }
+
   TestHistory publishMandatory(int publisher, int... counters) {
     for (int counter : counters) {
       add(beginPublish(publisher, counter).detail(Event.MANDATORY), EventType.OK);
