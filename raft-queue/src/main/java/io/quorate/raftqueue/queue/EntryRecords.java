@@ -76,7 +76,8 @@ public final class EntryRecords {
     }
     // A letter for the history has had its record when it was acked.
     if (!queue.isDeadLetter(position) || queue.letterReason(position) != Drop.Reason.ACKED) {
-      long isDeadLetter = staysAsLetter && reason != Item.ACKED ? 1 : 0;
+      boolean isConsumed = reason == Item.ACKED || reason == Item.DELIVERED_WITHOUT_ACK;
+      long isDeadLetter = staysAsLetter && !isConsumed ? 1 : 0;
       add(kindOf(reason, queue, position), 0, queue.id(), position, isDeadLetter, List.of());
     }
   }

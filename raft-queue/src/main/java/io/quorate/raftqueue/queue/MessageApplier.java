@@ -323,7 +323,8 @@ final class MessageApplier {
       long position = ack.getPositions(i);
       boolean isLetter = queue.isDeadLetter(position);
       boolean isHistory = isLetter && queue.letterReason(position) == Drop.Reason.ACKED;
-      if (remove(queue, position, isHistory ? Item.ACKED : item) && !isLetter) {
+      Item exit = isHistory ? queue.exitOfHistoryLetter(position) : item;
+      if (remove(queue, position, exit) && !isLetter) {
         listener.of(queue).onAcked(queue, position);
       }
     }
@@ -366,17 +367,22 @@ final class MessageApplier {
       queue.setLetterRoute(drop.getRoute());
     }
     Removal removal = Removal.of(drop);
+    boolean isWithoutAck = isForHistory && drop.getWithoutAck() && state.level() >= Release.LEVEL_4;
+    Item item = isWithoutAck ? Item.DELIVERED_WITHOUT_ACK : Item.of(removal);
     for (long position : drop.getPositionsList()) {
       boolean there =
           drop.getDeadLetter()
               ? queue.messages().has(position) && !queue.messages().isDeadLetter(position)
-              : remove(queue, position, Item.of(removal));
+              : remove(queue, position, item);
       if (there) {
         queue.countDropped(removal);
         if (drop.getDeadLetter()) {
-          state.records().onRemoving(queue, position, Item.of(removal), true);
+          state.records().onRemoving(queue, position, item, true);
           addFeedback(queue, position, drop.getFeedback());
           queue.makeLetter(position, drop.getReason(), state.lettersAbove());
+          if (isWithoutAck) {
+            queue.markWithoutAck(position);
+          }
           queue.releaseKey(position);
         }
         listener.of(queue).onDropped(queue, position, removal);

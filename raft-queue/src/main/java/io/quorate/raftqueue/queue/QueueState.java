@@ -30,6 +30,9 @@ public final class QueueState {
   static final int TTL_ENDED_COLUMN = 220;
   private static final int RESTORED_COLUMN = 230;
 
+  /** A value of {@link Column#HISTORY}. */
+  private static final long HISTORY_WITHOUT_ACK = 2;
+
   private final long id;
   private final QueueMessages messages;
   private @Nullable StreamState stream;
@@ -347,6 +350,18 @@ public final class QueueState {
     }
     Drop.Reason stored = isHistory ? Drop.Reason.EXPIRED : reason;
     messages.setValue(Column.DEAD_LETTER, position, DeadLetter.value(lastLetter, stored));
+  }
+
+  /** The letter for the history at this position went to a consumer that sends no acks. */
+  void markWithoutAck(long position) {
+    messages.setValue(Column.HISTORY, position, HISTORY_WITHOUT_ACK);
+  }
+
+  /** How a letter for the history counts when it leaves: as what its consumer did. */
+  Ledger.Item exitOfHistoryLetter(long position) {
+    return messages.value(Column.HISTORY, position) == HISTORY_WITHOUT_ACK
+        ? Ledger.Item.DELIVERED_WITHOUT_ACK
+        : Ledger.Item.ACKED;
   }
 
   /** Where its latest dead letter was to go; null if it has had none since level 3. */

@@ -337,6 +337,7 @@ final class BatchMaker {
                   .addAllPositions(positions)
                   .setReason(Drop.Reason.forNumber((int) position % 5))
                   .setReplaced(position % 8 == 1)
+                  .setWithoutAck(positions.size() % 2 == 1)
                   .setDeadLetter(position % 3 == 0)
                   .setFeedback(feedback(positions)));
       case ACK ->

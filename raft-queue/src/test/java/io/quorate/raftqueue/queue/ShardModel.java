@@ -63,6 +63,7 @@ final class ShardModel {
     Placement placement;
     long letter;
     boolean isHistory;
+    boolean isWithoutAck;
     int returns;
     long failures;
     long delayKey;
@@ -364,7 +365,11 @@ final class ShardModel {
         Queue queue = queues.get(operation.getAck().getQueueId());
         if (queue != null) {
           DeliveredMessages ack = operation.getAck();
+          int all = queue.messages.size();
+          queue.messages.removeIf(
+              m -> m.isWithoutAck && ack.getPositionsList().contains(m.position));
           int withHistory = queue.messages.size();
+          count(ack.getQueueId(), "delivered_without_ack", all - withHistory);
           queue.messages.removeIf(m -> m.isHistory && ack.getPositionsList().contains(m.position));
           int before = queue.messages.size();
           count(ack.getQueueId(), "acked", withHistory - before);
@@ -592,11 +597,13 @@ final class ShardModel {
           }
           boolean isReplaced = drop.getReplaced() && drop.getReason() == Drop.Reason.LENGTH;
           boolean isAcked = drop.getReason() == Drop.Reason.ACKED;
+          boolean isWithoutAck = isAcked && drop.getWithoutAck() && level >= 4;
           queue.dropped[isAcked ? 6 : isReplaced ? 5 : drop.getReason().getNumber()]++;
           if (drop.getDeadLetter()) {
             message.add(kept(drop.getFeedback()));
             message.letter = nextLetter(queue, isAcked ? 0 : drop.getReasonValue());
             message.isHistory = isAcked;
+            message.isWithoutAck = isWithoutAck;
           } else {
             queue.messages.remove(message);
             List<String> reasons =
@@ -605,7 +612,7 @@ final class ShardModel {
                     drop.getReplaced() ? "replaced" : "length_limit",
                     "delivery_limit",
                     "rejected",
-                    "acked");
+                    isWithoutAck ? "delivered_without_ack" : "acked");
             count(drop.getQueueId(), reasons.get(drop.getReasonValue()), 1);
           }
         }
@@ -891,7 +898,7 @@ final class ShardModel {
         (long) message.placement.getPriority(),
         message.placement.getGroup(),
         message.failures,
-        message.isHistory ? 1L : 0L,
+        message.isWithoutAck ? 2L : message.isHistory ? 1L : 0L,
         message.delayKey,
         message.placement.getTtlFromMs(),
         message.retryFrom,

@@ -522,14 +522,14 @@ class ShardStatePropertyTest {
     return bytes(ShardSnapshot.capture(state, 1));
   }
 
-  private static byte[] bytes(ShardSnapshot snapshot) throws IOException {
+  static byte[] bytes(ShardSnapshot snapshot) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     snapshot.write(out);
     snapshot.close();
     return out.toByteArray();
   }
 
-  private static byte[] bytes(ShardSnapshot snapshot, Path directory) throws IOException {
+  static byte[] bytes(ShardSnapshot snapshot, Path directory) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     snapshot.write(out);
     snapshot.attach(directory.toString());

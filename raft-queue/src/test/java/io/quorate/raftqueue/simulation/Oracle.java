@@ -8,6 +8,7 @@ import io.quorate.log.v1.Placement;
 import io.quorate.log.v1.Run;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.Holds;
 import io.quorate.raftqueue.queue.Outbox;
@@ -249,7 +250,11 @@ final class Oracle implements ApplyListener, QueueListener {
       return;
     }
     message.deadLettered = !fromClient; // a new leader did not know that it was being acked
-    message.exit = fromClient || message.isHistory ? Exit.RELEASED : Exit.FORWARDED;
+    if (message.isHistory && message.ackedBeforeSent && sim.features().level() >= Release.LEVEL_4) {
+      message.exit = Exit.WITHOUT_ACK;
+    } else {
+      message.exit = fromClient || message.isHistory ? Exit.RELEASED : Exit.FORWARDED;
+    }
     if (!fromClient) {
       sim.otherShard().checkReceived(deadLetter(queue.id(), message.payload), message.tag());
     }

@@ -24,7 +24,7 @@ public enum Column {
   FAILURES,
   /**
    * 1 for a letter to the queue's history: {@link #DEAD_LETTER} has no room for a fifth reason.
-   * From level 2 on.
+   * From level 2 on. From level 4 on, 2 if the message went to a consumer that sends no acks.
    */
   HISTORY,
   /** A hash of the key by which a delayed message can be cancelled. From level 2 on. */

@@ -117,7 +117,7 @@ public final class Removals {
     Drop.Builder keeping = toHistory(positions, turn);
     if (!(asker instanceof ByAck client)) {
       return keeping != null
-          ? Operation.newBuilder().setDrop(keeping).build()
+          ? Operation.newBuilder().setDrop(keeping.setWithoutAck(true)).build()
           : Operation.newBuilder()
               .setAck(
                   DeliveredMessages.newBuilder()
