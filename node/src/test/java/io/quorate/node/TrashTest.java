@@ -4,12 +4,16 @@ import static io.quorate.node.NodeFixture.awaitAsserted;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.GetResponse;
 import io.quorate.raftqueue.api.catalog.TransitQueue;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -102,6 +106,42 @@ class TrashTest extends ThreeNodeFixture {
     awaitAsserted(() -> assertThat(entries("owing")).hasSize(1));
     quorate.succeed("trash restore owing");
     assertThat(drain("owing")).containsExactly("kept");
+  }
+
+  @Test
+  void aMessageThatIsRejectedDuringTheDeletionIsADeadLetterOrInTheTrash() throws Exception {
+    for (int round = 0; round < 20; round++) {
+      String queue = "rejecting" + round;
+      String dead = queue + ".dead";
+      declare(dead, null, List.of());
+      declare(
+          queue,
+          Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", dead),
+          numbers(50));
+      Channel rejecting = channel.getConnection().createChannel();
+      for (int taken = 0; taken < 50; taken++) {
+        rejecting.basicGet(queue, false);
+      }
+
+      FutureTask<Object> deletion = new FutureTask<>(() -> channel.queueDelete(queue));
+      new Thread(deletion).start();
+      LockSupport.parkNanos(round * 100_000L); // some rejections meet each step of the deletion
+      for (long tag = 1; tag < 50; tag++) {
+        rejecting.basicReject(tag, false);
+        LockSupport.parkNanos(100_000);
+      }
+      deletion.get();
+      rejecting.close();
+
+      awaitAsserted(() -> assertThat(entries(queue)).hasSize(1));
+      quorate.succeed("trash restore " + queue);
+      List<String> found = new ArrayList<>(drain(queue));
+      awaitAsserted(
+          () -> {
+            found.addAll(drain(dead));
+            return assertThat(found).containsExactlyInAnyOrderElementsOf(numbers(50));
+          });
+    }
   }
 
   @ParameterizedTest

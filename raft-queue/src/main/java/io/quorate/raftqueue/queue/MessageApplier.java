@@ -359,7 +359,7 @@ final class MessageApplier {
 
   void applyDrop(Drop drop) {
     QueueState queue = reachMessages(drop.getQueueId());
-    if (queue == null) {
+    if (queue == null || (drop.getDeadLetter() && !queue.canMakeLetters())) {
       return;
     }
     boolean isForHistory = drop.getReason() == Drop.Reason.ACKED;

@@ -500,6 +500,15 @@ public final class QueueState {
     return disposal;
   }
 
+  /**
+   * Invariant: a closed queue makes no letter. Its definition can be deleted before the letter is
+   * forwarded, and the trash takes no letters, so the message stays as it is. The rule holds from
+   * level 4 on, where closing a queue gives it its disposal.
+   */
+  boolean canMakeLetters() {
+    return disposal == null;
+  }
+
   void setDisposal(Disposal disposal) {
     this.disposal = disposal;
   }

@@ -149,6 +149,10 @@ class TrashPropertyTest {
   private void reject(long queue) {
     List<Long> positions = someOf(queue);
     letters.get(queue).addAll(positions);
+    proposeLetters(queue, positions);
+  }
+
+  private void proposeLetters(long queue, List<Long> positions) {
     apply(
         Operation.newBuilder()
             .setDrop(
@@ -185,6 +189,7 @@ class TrashPropertyTest {
                   CloseQueue.newBuilder()
                       .setQueueId(queue)
                       .setDisposal(Disposal.newBuilder().setIsForever(isForever))));
+      proposeLetters(queue, someOf(queue)); // a closed queue keeps these messages for the trash
     }
     remove(queue, Long.MAX_VALUE, List.of(), !isForever);
     queues.remove(queue);

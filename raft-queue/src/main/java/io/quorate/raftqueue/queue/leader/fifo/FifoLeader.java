@@ -311,7 +311,9 @@ public final class FifoLeader extends ScheduledQueue
   @Override
   public boolean isEmpty() {
     QueueState state = state();
-    return state == null || state.messages().count() == states.unacked().count();
+    return state == null
+        || (state.messages().count() == states.unacked().count()
+            && !states.unacked().anyBecomingLetter());
   }
 
   // ---- decide

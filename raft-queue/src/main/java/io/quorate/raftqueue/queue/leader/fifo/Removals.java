@@ -108,6 +108,7 @@ public final class Removals {
     if (!drop.getDeadLetter()) {
       return Operations.withPositions(ack, positions, List.of());
     }
+    queue.states.unacked().onBecomingLetters(positions);
     DeliveredMessages messages = ack.getAck();
     drop.setFeedback(messages.hasFeedback() ? messages.getFeedback() : Broker.FAILED);
     return ack.toBuilder().setDrop(drop).build();
@@ -148,6 +149,7 @@ public final class Removals {
     if (turn.hasLease() && stream == null) {
       return null;
     }
+    queue.states.unacked().onBecomingLetters(positions);
     Drop.Builder drop =
         Removal.ACKED.toDrop(queue.id()).setDeadLetter(true).addAllPositions(positions);
     return stream != null ? drop.setRoute(LetterRoute.newBuilder().setRoutingKey(stream)) : drop;

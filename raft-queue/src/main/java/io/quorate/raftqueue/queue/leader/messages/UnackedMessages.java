@@ -49,6 +49,8 @@ public final class UnackedMessages {
     GIVEN_BACK,
     /** It is acked. Only a queue that has keys notes that. */
     ACKING,
+    /** It is rejected or acked, and stays in the queue as a letter. */
+    BECOMING_LETTER,
     /** An operator withdraws it. */
     WITHDRAWING
   }
@@ -208,6 +210,7 @@ public final class UnackedMessages {
   public boolean endRequeue(long position) {
     InFlight message = messages.get(position);
     mark(message, Mark.ACKING, false);
+    mark(message, Mark.BECOMING_LETTER, false);
     mark(message, Mark.RELEASING, false);
     mark(message, Mark.GIVEN_BACK, false);
     return mark(message, Mark.RELEASED_AGAIN, false);
@@ -251,6 +254,14 @@ public final class UnackedMessages {
   /** Whether another shard may have committed the ack. Known only in a queue that has keys. */
   public boolean isAckHeld(long position) {
     return isHeld(position) && has(position, Mark.ACKING);
+  }
+
+  public void onBecomingLetters(List<Long> positions) {
+    positions.forEach(position -> mark(messages.get(position), Mark.BECOMING_LETTER, true));
+  }
+
+  public boolean anyBecomingLetter() {
+    return marked[Mark.BECOMING_LETTER.ordinal()] > 0;
   }
 
   /** Returns whether that has changed anything. */
@@ -303,9 +314,9 @@ public final class UnackedMessages {
     return bytes;
   }
 
-  /** Whether the removal of a message is in the log, or a transaction holds it. */
+  /** Whether the log has a drop of a message, or a transaction holds it. Both can make a letter. */
   public boolean isLeaving(long position) {
-    return isIn(State.LEAVING, position) || isHeld(position);
+    return isIn(State.LEAVING, position) || isHeld(position) || has(position, Mark.BECOMING_LETTER);
   }
 
   public boolean isHeld(long position) {
