@@ -474,7 +474,8 @@ final class ShardScript {
 
   private void hold(Receiver receiver, List<String> words) {
     String body = words.get(1);
-    Operation ack = ackOf(receiver, body);
+    Operation.Builder ack = ackOf(receiver, body).toBuilder();
+    ack.getAckBuilder().setRejected(words.contains("reject"));
     receiver.frontend.client.hold(
         Hold.newBuilder()
             .setId(transaction(number(words, "id", 1)))
@@ -482,7 +483,7 @@ final class ShardScript {
             .addOperations(
                 words.contains("requeue")
                     ? Operation.newBuilder().setRequeue(ack.getAck()).build()
-                    : ack)
+                    : ack.build())
             .build(),
         outcome("hold " + body));
   }

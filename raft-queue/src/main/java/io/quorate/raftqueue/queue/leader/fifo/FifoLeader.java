@@ -312,8 +312,7 @@ public final class FifoLeader extends ScheduledQueue
   public boolean isEmpty() {
     QueueState state = state();
     return state == null
-        || (state.messages().count() == states.unacked().count()
-            && !states.unacked().anyBecomingLetter());
+        || (state.messages().count() == states.unacked().count() && !states.unacked().anyLeaving());
   }
 
   // ---- decide

@@ -172,7 +172,8 @@ public interface QueueLeader extends QueueListener {
   long readyCount();
 
   /**
-   * Whether it has no other messages than unacknowledged ones; delayed ones and dead letters count.
+   * Whether it has no other messages than unacknowledged ones; delayed ones and dead letters count,
+   * and so do those that are about to become letters.
    */
   boolean isEmpty();
 

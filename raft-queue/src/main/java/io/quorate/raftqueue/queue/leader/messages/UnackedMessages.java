@@ -260,10 +260,6 @@ public final class UnackedMessages {
     positions.forEach(position -> mark(messages.get(position), Mark.BECOMING_LETTER, true));
   }
 
-  public boolean anyBecomingLetter() {
-    return marked[Mark.BECOMING_LETTER.ordinal()] > 0;
-  }
-
   /** Returns whether that has changed anything. */
   boolean setWithdrawing(long position, boolean isWithdrawing) {
     return (isWithdrawing || anyWithdrawing())
@@ -317,6 +313,11 @@ public final class UnackedMessages {
   /** Whether the log has a drop of a message, or a transaction holds it. Both can make a letter. */
   public boolean isLeaving(long position) {
     return isIn(State.LEAVING, position) || isHeld(position) || has(position, Mark.BECOMING_LETTER);
+  }
+
+  /** Whether {@link #isLeaving} is true of any message. */
+  public boolean anyLeaving() {
+    return count(State.LEAVING) + heldCount() + marked[Mark.BECOMING_LETTER.ordinal()] > 0;
   }
 
   public boolean isHeld(long position) {

@@ -141,7 +141,8 @@ public final class Transactions {
 
   /**
    * Whether a consumer still has all messages that are acked or requeued. It has none of a deleted
-   * queue: after a failover two consumers can have had the same.
+   * queue: after a failover two consumers can have had the same. Nor has it any of a queue that is
+   * being deleted, because the trash takes them.
    */
   private boolean hasAll(FrontendSession frontend, Operation operation, Predicate<Unacked> meant) {
     if (!isRelease(operation)) {
@@ -149,7 +150,9 @@ public final class Transactions {
     }
     DeliveredMessages messages = Operations.released(operation);
     QueueLeader queue = queues.find(messages.getQueueId());
-    return queue != null && queue.releases().hasAll(frontend, messages, meant);
+    return queue != null
+        && queue.admits(Act.RESERVE)
+        && queue.releases().hasAll(frontend, messages, meant);
   }
 
   /** Operations that were decided do not take effect. */

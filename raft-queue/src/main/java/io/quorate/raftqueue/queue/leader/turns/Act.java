@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 public enum Act {
   /** A client's message enters the queue. A closed queue leaves that decision to the apply step. */
   PUBLISH(Set.of(), Set.of(SET_ASIDE, REMNANT)),
-  /** A transaction reserves the queue as a target, so that a message which it moves is not lost. */
+  /** A transaction relies on the queue, as a source or a target, to take its part of the commit. */
   RESERVE(Set.of(), Set.of(CLOSED, CLOSING)),
   /** The queue has a turn, in which it delivers and drops messages. */
   DELIVER(
