@@ -74,6 +74,27 @@ class AuditTest extends ThreeNodeFixture {
   }
 
   @Test
+  void aRestoreOrADropNamesItsQueueAndHasNoLineForEachPart(@TempDir Path backup) throws Exception {
+    declare("t.orders", null, numbers(3_000));
+    quorate.succeed("cluster backup " + backup);
+    channel.queuePurge("t.orders");
+    quorate.succeed("trash restore t.orders");
+    channel.queuePurge("t.orders");
+    quorate.succeed("trash drop t.orders");
+    quorate.succeed("backup restore " + backup + " t.orders --to t.copy");
+
+    awaitAsserted(
+        () ->
+            assertThat(linesWith("'t.orders'"))
+                .filteredOn(line -> !line.contains("|removal|"))
+                .containsExactlyInAnyOrder(
+                    "RestoreTrashEntry|restore|guest|begun: messages of queue 't.orders' in vhost '/' into queue 't.orders'",
+                    "DropTrashEntries|drop|guest|dropped from the trash: 3000 messages of queue 't.orders' in vhost '/'",
+                    "RestoreQueue|restore|guest|begun: messages of queue 't.orders' in vhost '/' into queue 't.copy'"));
+    assertThat(linesWith("RestoreMessages")).isEmpty();
+  }
+
+  @Test
   void anActionHasOneNameInBothApis() throws Exception {
     quorate.succeed("queue declare twice");
     api.succeed("PUT", "queues/%2F/twice", "{'durable':true}");

@@ -234,7 +234,7 @@ public enum Operation {
    * Its name in the audit log, whichever API has called it. That is the name of its method in gRPC,
    * which has no own ones for operator policies.
    */
-  String action() {
+  public String action() {
     return Arrays.stream(name().replace("_OPERATOR", "").split("_"))
         .map(word -> word.charAt(0) + word.substring(1).toLowerCase(Locale.ROOT))
         .collect(Collectors.joining());
@@ -254,6 +254,13 @@ public enum Operation {
     return secrets.contains(field);
   }
 
+  private AuditLog.Topic auditTopic() {
+    return switch (this) {
+      case PUBLISH_MESSAGE, GET_MESSAGES, CANCEL_DELAYED_MESSAGES -> AuditLog.Topic.MESSAGES;
+      default -> AuditLog.Topic.CHANGES;
+    };
+  }
+
   /**
    * Writes the audit line of a call that has ended, if calls of this kind have one.
    *
@@ -265,13 +272,16 @@ public enum Operation {
       String call, @Nullable String failure, String user, String host, Supplier<String> request) {
     boolean isAudited =
         switch (kind) {
-          case CHANGE, EXPORT, SESSION -> true;
+          // A restore sends a part for each thousand messages, and RESTORE_QUEUE has told of it.
+          case CHANGE -> this != RESTORE_MESSAGES || failure != null;
+          case EXPORT, SESSION -> true;
           case SIGN_ON -> failure != null;
           case READ, DIAGNOSIS, PROBE -> false;
         };
     if (isAudited) {
       String details = request.get();
       AuditLog.write(
+          auditTopic(),
           call,
           action(),
           failure == null ? "done" : failure,

@@ -3,6 +3,7 @@ package io.quorate.admin.service.trash;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.message.v1.PeekedMessage;
@@ -39,6 +40,18 @@ public record BackupOperations(Services services, UserDefinition user, String so
   public CompletableFuture<Begun> begin(
       ByteString label, String to, long bytes, long lastPosition) {
     SavedQueue saved = services.broker().trash().decode(label);
+    return prepare(saved, to, bytes, lastPosition)
+        .thenApply(
+            begun -> {
+              new TrashAudit(user)
+                  .restoreBegun(
+                      Operation.RESTORE_QUEUE, saved.definition(), begun.prepared().target());
+              return begun;
+            });
+  }
+
+  private CompletableFuture<Begun> prepare(
+      SavedQueue saved, String to, long bytes, long lastPosition) {
     TargetPreparation preparation = new TargetPreparation(services, user, saved, to);
     QueueDefinition existing = preparation.existing();
     if (existing == null || !existing.ref().replicated()) {

@@ -2,6 +2,7 @@ package io.quorate.admin.service.trash;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.access.Access;
@@ -101,11 +102,19 @@ public record TrashOperations(Services services, UserDefinition user) {
               }
               return new TargetPreparation(services, user, entry.queue(), to)
                   .run(entry.bytes())
-                  .thenCompose(
-                      prepared ->
-                          trash()
-                              .restore(entry, prepared.target())
-                              .thenApply(begun -> new Begun(begun, prepared.account())));
+                  .thenCompose(prepared -> begin(entry, prepared));
+            });
+  }
+
+  private CompletableFuture<Begun> begin(TrashEntry entry, TargetPreparation.Prepared prepared) {
+    return trash()
+        .restore(entry, prepared.target())
+        .thenApply(
+            begun -> {
+              new TrashAudit(user)
+                  .restoreBegun(
+                      Operation.RESTORE_TRASH_ENTRY, entry.queue().definition(), prepared.target());
+              return new Begun(begun, prepared.account());
             });
   }
 
@@ -133,6 +142,11 @@ public record TrashOperations(Services services, UserDefinition user) {
                                   : CompletableFuture.failedFuture(failure)),
               services.executor());
     }
-    return read.thenCompose(all -> trash().drop(found)).thenApply(dropped -> found);
+    return read.thenCompose(all -> trash().drop(found))
+        .thenApply(
+            dropped -> {
+              found.forEach(new TrashAudit(user)::dropped);
+              return found;
+            });
   }
 }

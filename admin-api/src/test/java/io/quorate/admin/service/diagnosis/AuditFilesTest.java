@@ -2,6 +2,7 @@ package io.quorate.admin.service.diagnosis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.admin.service.Operation;
 import io.quorate.raftqueue.api.access.AuditLog;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,6 +14,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class AuditFilesTest {
@@ -79,6 +81,25 @@ class AuditFilesTest {
       assertThat(files.find("", 0, 10).join().lines())
           .map(AuditLine::outcome)
           .containsExactly("wrong password");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      names = {"PUBLISH_MESSAGE", "GET_MESSAGES", "CANCEL_DELAYED_MESSAGES", "RESTORE_MESSAGES"})
+  void callsThatCarryMessagesOverwriteNoChange(Operation operation) {
+    try (AuditFiles files = new AuditFiles(directory, 1)) {
+      Operation.BACKUP.audit("Backup", null, "ann", "", () -> "");
+      for (int thousand = 0; thousand < 3; thousand++) {
+        for (int i = 0; i < 1_000; i++) {
+          operation.audit("call", null, "app", "", () -> "x".repeat(1_000));
+        }
+
+        // The search also waits until the lines are written, so that none is left out.
+        assertThat(files.find("ann", 0, 10).join().lines())
+            .map(AuditLine::action)
+            .containsExactly("Backup");
+      }
     }
   }
 

@@ -23,6 +23,8 @@ public final class AuditLog {
   public enum Topic {
     CHANGES,
     REMOVALS,
+    /** Calls that publish, get or cancel messages, which a program can make all day. */
+    MESSAGES,
     REFUSALS
   }
 
@@ -92,11 +94,21 @@ public final class AuditLog {
    */
   public static void write(
       String event, String action, String outcome, String user, String peer, String details) {
+    write(Topic.CHANGES, event, action, outcome, user, peer, details);
+  }
+
+  /** As the other {@code write}, for an event that has this topic unless it was refused. */
+  public static void write(
+      Topic topic,
+      String event,
+      String action,
+      String outcome,
+      String user,
+      String peer,
+      String details) {
     boolean isDone = outcome.equals("done");
     if (isDone || !isFlood(System.currentTimeMillis())) {
-      emit(
-          isDone ? Topic.CHANGES : Topic.REFUSALS,
-          line(event, action, outcome, user, peer, details));
+      emit(isDone ? topic : Topic.REFUSALS, line(event, action, outcome, user, peer, details));
     }
   }
 

@@ -1,0 +1,37 @@
+package io.quorate.admin.service.trash;
+
+import io.quorate.admin.service.Operation;
+import io.quorate.raftqueue.api.access.AuditLog;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.trash.TrashEntry;
+
+/**
+ * Writes the audit lines that name the queue of a restore or a drop. The lines of the calls cannot,
+ * because their requests have only ids.
+ */
+record TrashAudit(UserDefinition user) {
+
+  void restoreBegun(Operation operation, QueueDefinition saved, QueueDefinition target) {
+    AuditLog.write(
+        "restore",
+        operation.action(),
+        "done",
+        user.name(),
+        "",
+        "begun: messages of queue '%s' in vhost '%s' into queue '%s'"
+            .formatted(saved.name(), saved.vhost(), target.name()));
+  }
+
+  void dropped(TrashEntry entry) {
+    AuditLog.write(
+        AuditLog.Topic.REMOVALS,
+        "drop",
+        Operation.DROP_TRASH_ENTRIES.action(),
+        "done",
+        user.name(),
+        "",
+        "dropped from the trash: %d messages of queue '%s' in vhost '%s'"
+            .formatted(entry.remaining(), entry.name(), entry.vhost()));
+  }
+}
