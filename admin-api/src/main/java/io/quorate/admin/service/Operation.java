@@ -272,7 +272,7 @@ public enum Operation {
       String call, @Nullable String failure, String user, String host, Supplier<String> request) {
     boolean isAudited =
         switch (kind) {
-          // A restore sends a part for each thousand messages, and RESTORE_QUEUE has told of it.
+          // A restore can have thousands of parts, and the line of RESTORE_QUEUE stands for them.
           case CHANGE -> this != RESTORE_MESSAGES || failure != null;
           case EXPORT, SESSION -> true;
           case SIGN_ON -> failure != null;
