@@ -241,6 +241,7 @@ final class ClientChecker {
       sim.check(
           message.removed
               || sim.isDeleted(queue)
+              || message.isKeptByClosedQueue
               || lostBefore
               || message.contested
               || ended.contains(receiver),

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.simulation;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.log.v1.Batch;
+import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.Hold;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
@@ -131,6 +132,24 @@ final class Oracle implements ApplyListener, QueueListener {
         if (operation.hasHold() || operation.hasEndHold()) {
           followHolds();
         }
+        if (operation.getDrop().getDeadLetter()) {
+          followLetters(operation.getDrop());
+        }
+      }
+    }
+  }
+
+  /** From level 4 on, a closed queue makes no letter, and keeps the message until its deletion. */
+  private void followLetters(Drop drop) {
+    if (state.level() < Release.LEVEL_4 || !isClosed(drop.getQueueId())) {
+      return;
+    }
+    for (long position : drop.getPositionsList()) {
+      TrackedMessage message = messages.find(drop.getQueueId(), position);
+      if (message != null && !message.removed && !message.deadLettered) {
+        sim.log(message.tag(), "its queue is closed, and makes no letter (%s)", drop.getReason());
+        sim.note(Situation.CLOSED_QUEUE_KEEPS_MESSAGE_INSTEAD_OF_LETTER);
+        message.isKeptByClosedQueue = true;
       }
     }
   }

@@ -25,6 +25,9 @@ final class TrackedMessage {
   /** Whether it is on that way because it was acked. */
   boolean isHistory;
 
+  /** Whether it was to become a letter after its queue had closed, and so stays for the trash. */
+  boolean isKeptByClosedQueue;
+
   /** Whether a transaction has acked it. */
   boolean committed;
 
