@@ -32,6 +32,9 @@ public record Release(String version, int minLevel, int maxLevel) {
   /** The same for release 0.3.0. */
   public static final int LEVEL_4 = 4;
 
+  /** The same for release 0.4.0. */
+  public static final int LEVEL_5 = 5;
+
   /**
    * The highest level of the previous release. Replicas apply the entries of all levels, but a node
    * serves clients and leads shards only from this one on.
