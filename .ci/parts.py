@@ -64,6 +64,7 @@ STEPS = {
         "data-0.1.0": "the data and the backup that nodes of this release write",
         "data-0.2.0": "the same for this release",
         "data-0.3.0": "the same for this release",
+        "data-0.4.0": "the same for this release",
         "low-levels": "nodes that wait beside a cluster of 0.2.0, or one that was held at its level",
     }),
     "tools": Step("right", {

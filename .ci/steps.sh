@@ -69,13 +69,14 @@ run_step() {
       [ "$parts" = benchmarks ] || end_to_end_tests "$processes"
       ;;
     operations)
-      ! has_part upgrade || build_releases 0.3.0
+      ! has_part upgrade || build_releases 0.4.0
       end_to_end_tests "$processes"
       ;;
     releases)
       ! has_part data-0.1.0 || build_releases 0.1.0
       ! has_part data-0.2.0 || build_releases 0.2.0
       ! has_part data-0.3.0 || build_releases 0.3.0
+      ! has_part data-0.4.0 || build_releases 0.4.0
       ! has_part low-levels || build_releases 0.2.0 0.3.0
       end_to_end_tests "$processes"
       ;;

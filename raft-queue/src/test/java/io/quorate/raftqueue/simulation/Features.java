@@ -55,13 +55,19 @@ record Features(
   /** Of all copies of one message, which the checks compare one by one. */
   private static final int MAX_FAN_OUT_BYTES = 48 << 20;
 
+  /** A cluster stays at a lower level during a rolling upgrade, so each served level has seeds. */
+  private static int levelOf(long seed) {
+    long rest = seed % 7;
+    return rest <= 1 ? Release.LEVEL_3 : rest == 2 ? Release.LEVEL_4 : Release.THIS.maxLevel();
+  }
+
   static Features draw(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     boolean hasExtras = random.nextInt(10) > 0; // the other runs have only what plain queues do
     boolean deadLetters = random.nextInt(3) == 0;
     int fanOut = random.nextInt(6) == 0 ? anyScale(random, MAX_FAN_OUT) : 0;
     return new Features(
-        seed % 7 > 1 ? Release.THIS.maxLevel() : Release.LEVEL_3, // not drawn, as below
+        levelOf(seed), // not drawn, as below
         random.nextBoolean() ? random.nextInt(100) : -1,
         deadLetters,
         hasExtras && deadLetters && seed % 3 == 0, // not drawn, as below

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 /**
  * Three nodes of this build start on what three real nodes of an earlier release have written.
  * {@code StoreMigrationTest} does that for the build before 0.1.0, which had no backups. Each
- * subclass is a part of CI, and needs at most one release besides the last one.
+ * subclass is a part of CI, and needs at most two releases.
  */
 abstract class EarlierReleases {
 
@@ -49,7 +49,10 @@ abstract class EarlierReleases {
     cluster.close();
   }
 
-  void assertDataAndBackupOpenWhole(String version, Path directory) throws Exception {
+  /**
+   * @param level what the data has after the start: that of the release, or the lowest served one
+   */
+  void assertDataAndBackupOpenWhole(String version, int level, Path directory) throws Exception {
     String backup = directory.resolve("backup").toString();
     found(version);
     quorate("cluster", "backup", backup);
@@ -59,7 +62,7 @@ abstract class EarlierReleases {
     launch(build, "start", "1", "2", "3");
 
     assertMessages(3, published);
-    assertThat(storedLevel(3)).startsWith("3 ");
+    assertThat(storedLevel(3)).startsWith(level + " ");
 
     cluster.runSuccessfully("wipe");
     launch(build, "up", "--restore", backup);

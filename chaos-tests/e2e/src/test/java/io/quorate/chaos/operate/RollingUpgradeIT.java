@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 @Tag("upgrade")
 class RollingUpgradeIT {
 
-  private static final String OLD_RELEASE = "0.3.0";
+  private static final String OLD_RELEASE = "0.4.0";
 
   private static final int NODES = 3;
   private static final String QUEUE = "numbers";
@@ -51,7 +51,7 @@ class RollingUpgradeIT {
   private static final int PAUSE_MS = 100;
 
   /** How docs/operations.md names the archive of the next release. */
-  private static final String ARCHIVE = "quorate-0.4.0.tar.gz";
+  private static final String ARCHIVE = "quorate-0.5.0.tar.gz";
 
   /** The nodes share this machine. */
   private final LaunchedCluster cluster =
@@ -100,8 +100,8 @@ class RollingUpgradeIT {
       Command.Result refused = cluster.run("start", "3", "--dist", old.toString());
       assertThat(refused.exitCode()).isNotZero();
       assertThat(refused.output())
-          .contains("expected support of level 4")
-          .contains("Start release");
+          .contains("expected support of level 5")
+          .contains("Start a later release"); // From 0.5.0 on, the text names that release.
       cluster.runSuccessfully("start", "3", "--dist", next.toString());
 
       published.set(true);

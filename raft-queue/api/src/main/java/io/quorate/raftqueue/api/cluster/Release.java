@@ -36,8 +36,8 @@ public record Release(String version, int minLevel, int maxLevel) {
   public static final int LEVEL_5 = 5;
 
   /**
-   * The highest level of the previous release. Replicas apply the entries of all levels, but a node
-   * serves clients and leads shards only from this one on.
+   * Replicas apply the entries of all levels, but a node serves clients and leads shards only from
+   * this one on. It must not be above the highest level of the previous release.
    */
   public static final int LOWEST_SERVED_LEVEL = LEVEL_3;
 

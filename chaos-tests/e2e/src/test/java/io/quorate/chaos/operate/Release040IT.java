@@ -1,0 +1,15 @@
+package io.quorate.chaos.operate;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("data-0.4.0")
+class Release040IT extends EarlierReleases {
+
+  @Test
+  void dataAndBackupOpenWhole(@TempDir Path directory) throws Exception {
+    assertDataAndBackupOpenWhole("0.4.0", 4, directory);
+  }
+}
