@@ -11,6 +11,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.quorate.admin.cli.Quorate;
+import io.quorate.node.lifecycle.DataDirectory;
 import io.quorate.node.lifecycle.ExitCode;
 import io.quorate.raftqueue.api.system.FreePort;
 import java.io.BufferedReader;
@@ -280,6 +281,8 @@ class NodeProcessTest {
     Path level = directory.resolve("cluster/level");
     Files.createDirectories(level.getParent());
     Files.writeString(level, "99 9.0.0\n");
+    Path membership = Files.writeString(level.resolveSibling("membership"), "level: 99\n");
+    Files.writeString(directory.resolve(DataDirectory.IDENTITY_FILE), "");
     Process node = start("--data-dir", directory.toString(), "--raft-port", freePort());
     String output = rest(node.inputReader());
     assertThat(exitCode(node)).isEqualTo(ExitCode.RELEASE.number());
@@ -288,7 +291,7 @@ class NodeProcessTest {
         .contains("Start release 9.0.0")
         .doesNotContain("\tat ");
     try (Stream<Path> files = Files.list(level.getParent())) {
-      assertThat(files).containsExactly(level);
+      assertThat(files).containsExactlyInAnyOrder(level, membership);
     }
   }
 

@@ -225,8 +225,10 @@ public final class ClusterMember implements AutoCloseable {
    * has nothing that could change a start with other settings.
    *
    * @param dataDir see {@link ClusterConfig#dataDir}
+   * @throws ReleaseException if this release does not support its level
    */
   public static boolean hasTakenPart(Path dataDir) throws IOException {
+    checkRelease(dataDir); // The membership would be refused too, but it names no release.
     return Members.read(dataDir).version() > 0
         || GroupFounder.hasGroups(ClusterConfig.raftDirectory(dataDir));
   }
