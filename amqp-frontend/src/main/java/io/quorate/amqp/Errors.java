@@ -213,6 +213,13 @@ public final class Errors {
     return precondition("reply consumer already set");
   }
 
+  /** It begins as in RabbitMQ, because people search their logs for that. */
+  public static ProtocolException ackTimedOut(int channel, QueueDefinition queue, long timeoutMs) {
+    return precondition(
+        "delivery acknowledgement on channel %d timed out. Timeout value used: %d ms, for %s",
+        channel, timeoutMs, describe(queue));
+  }
+
   public static ProtocolException unknownDeliveryTag(long tag) {
     return precondition("unknown delivery tag " + Long.toUnsignedString(tag));
   }

@@ -11,6 +11,7 @@ import io.quorate.frontend.core.Refusals;
 import io.quorate.frontend.core.connection.FrontendContext;
 import io.quorate.frontend.core.consuming.AckBatch;
 import io.quorate.frontend.core.consuming.Subscription;
+import io.quorate.frontend.core.consuming.Timeouts;
 import io.quorate.frontend.core.metrics.DropReason;
 import io.quorate.frontend.core.socket.EventQueue;
 import io.quorate.frontend.message.StreamEntries;
@@ -34,7 +35,11 @@ import org.jspecify.annotations.Nullable;
  * Delivers the messages of a queue to a client, as its credit allows.
  *
  * <p>The client may take credit back, and the queue may have used it already. Such messages wait
- * for new credit here only until the queue has given back the rest; then they are requeued.
+ * for new credit here only until the queue has given back the rest; then they are requeued. So are
+ * those for which the window of the session stays closed.
+ *
+ * <p>After a consumer timeout the link stays, because few clients attach again. Its deliveries are
+ * released, and it gets a new consumer when the client has settled them.
  */
 final class ConsumerLink extends Link {
 
@@ -43,6 +48,9 @@ final class ConsumerLink extends Link {
   private static final List<String> OUTCOMES =
       List.of(
           "amqp:accepted:list", "amqp:rejected:list", "amqp:released:list", "amqp:modified:list");
+
+  /** A client that reads opens its window again within this time. */
+  private static final long WINDOW_WAIT_MS = 250;
 
   private final FrontendContext context;
   private final EventQueue events;
@@ -55,7 +63,7 @@ final class ConsumerLink extends Link {
    */
   private final boolean isAutoAck;
 
-  /** Arrived without credit. */
+  /** Arrived without credit, or while the window of the session is closed. */
   private final ArrayDeque<Delivery> unsent = new ArrayDeque<>();
 
   private final ConsumerSource origin;
@@ -64,6 +72,13 @@ final class ConsumerLink extends Link {
   /** The client's last flow from before the queue had accepted the consumer. */
   private @Nullable Flow earlyFlow;
 
+  /** What the client has asked for. */
+  private @Nullable Terminus source;
+
+  /** From a consumer timeout until the queue has accepted the next consumer. */
+  private boolean isPaused;
+
+  private boolean isWindowWatched;
   private long credit;
   private long deliveryCount = FIRST_DELIVERY;
 
@@ -116,6 +131,7 @@ final class ConsumerLink extends Link {
   }
 
   private void consume(QueueDefinition found, Terminus source) {
+    this.source = source;
     origin.requireRight(found);
     ClientConsumer asked =
         new ClientConsumer(0, name(), found.name(), isSettled, false, 0, 0, Map.of());
@@ -139,17 +155,21 @@ final class ConsumerLink extends Link {
         started.start(
             options,
             deliveries -> run(() -> onDeliveries(deliveries)),
-            () -> run(this::onQueueDeleted)),
+            () -> run(this::onQueueDeleted),
+            timeoutMs -> run(this::onTimedOut)),
         (handle, error) -> {
           if (handle == null) {
             onFailure(started.refusal(error));
             return;
           }
           started.onAccepted(handle);
-          if (isOpen()) {
-            onAccepted(filtered);
-          } else {
+          if (!isOpen()) {
             cancel();
+          } else if (isPaused) {
+            isPaused = false;
+            session.requestFlush();
+          } else {
+            onAccepted(filtered);
           }
         });
   }
@@ -192,7 +212,7 @@ final class ConsumerLink extends Link {
     credit = credit(flow, deliveryCount);
     sendUnsent();
     isDrainWanted = flow.drain();
-    if (isDrainWanted || isDraining || subscription().window().inFlight() > credit) {
+    if (isDrainWanted || isDraining || (!isPaused && subscription().window().inFlight() > credit)) {
       isFlowAwaited |= flow.drain() || flow.echo();
       drain();
     } else if (flow.echo()) {
@@ -209,29 +229,76 @@ final class ConsumerLink extends Link {
   private long room() {
     long room =
         Math.min(credit, subscription().maxUnacked(0) - session.outgoing().unacked().count());
+    if (canGiveBack()) {
+      room = Math.min(room, session.outgoing().window());
+    }
     return session.outgoing().isBehind() ? 0 : Math.max(0, room);
+  }
+
+  /** What the queue has removed, or what a stream does not send again, has to wait here. */
+  private boolean canGiveBack() {
+    return !isAutoAck && !subscription().queue().isStream();
+  }
+
+  private boolean waitsForWindow() {
+    return session.outgoing().window() == 0 && canGiveBack();
+  }
+
+  /** Other consumers get the messages if the client takes none for a while. */
+  private void watchWindow() {
+    if (isWindowWatched) {
+      return;
+    }
+    isWindowWatched = true;
+    long transfers = session.outgoing().nextTransferId();
+    later(
+        WINDOW_WAIT_MS,
+        () -> {
+          isWindowWatched = false;
+          if (!unsent.isEmpty() && session.outgoing().nextTransferId() == transfers) {
+            takeCreditBack(false);
+          }
+          session.requestFlush();
+        });
+  }
+
+  private void later(long delayMs, Runnable task) {
+    session.connection().socket().schedule(delayMs, () -> events.post(() -> run(task)));
   }
 
   @Override
   void flush() {
+    sendUnsent();
+    if (isPaused) {
+      run(this::consumeAgainIfSettled);
+    }
     if (isDrainWanted) {
       drain();
-    } else if (isAttached() && !isDraining) {
+    } else if (isAttached() && !isDraining && !isPaused) {
       subscription().grant(room());
     }
   }
 
   /** Has the queue give back credit, after what is ready if the client wants that. */
   private void drain() {
+    // A wanted drain goes on when the client has read: the queue may have more for it.
+    if (!isDrainWanted || !session.outgoing().isBehind()) {
+      takeCreditBack(isDrainWanted);
+    }
+  }
+
+  private void takeCreditBack(boolean isWanted) {
     if (isDraining || !isAttached()) {
       return;
     }
-    if (isDrainWanted && session.outgoing().isBehind()) {
-      return; // goes on when the client has read: the queue may have more for it
+    if (isPaused) {
+      if (awaitsSettlement()) { // else the next consumer drains
+        endDrain();
+      }
+      return;
     }
     isDraining = true;
     deliveredWhileDraining = 0;
-    boolean isWanted = isDrainWanted;
     long startNanos = System.nanoTime();
     boolean wasShort = isMemoryShort();
     if (isWanted) {
@@ -268,16 +335,20 @@ final class ConsumerLink extends Link {
    */
   private void onDrained(boolean wasServed) {
     subscription().window().drained();
+    if (waitsForWindow() || (credit == 0 && canGiveBack())) {
+      subscription().giveBack(unsent, session.acks());
+      session.requestFlush();
+    }
     // there may be more than the window had room for
     boolean mayHaveMore = !wasServed || deliveredWhileDraining > 0;
     if (isDrainWanted && credit > 0 && mayHaveMore) {
       drain();
       return;
     }
-    // what the queue has removed, or what a stream does not send again, waits for credit
-    if (credit == 0 && !isAutoAck && !subscription().isOfStream()) {
-      subscription().giveBack(unsent, session.acks());
-    }
+    endDrain();
+  }
+
+  private void endDrain() {
     boolean isDrained = isDrainWanted;
     if (isDrained) {
       deliveryCount += credit;
@@ -308,6 +379,10 @@ final class ConsumerLink extends Link {
 
   private void sendUnsent() {
     while (isAttached() && !isFailing && credit > 0 && !unsent.isEmpty()) {
+      if (waitsForWindow()) {
+        watchWindow();
+        return;
+      }
       Delivery next = unsent.element();
       OutgoingMessages.Encoded message = new OutgoingMessages.Encoded(next, shown(next));
       if (message.size() > maxMessageBytes) {
@@ -377,6 +452,41 @@ final class ConsumerLink extends Link {
   @Override
   void onSettledMessageDropped() {
     context.metrics().dropped(DropReason.CONSUMER_GONE);
+  }
+
+  // ---- consumer timeouts
+
+  private void onTimedOut() {
+    if (!isAttached()) {
+      return;
+    }
+    Subscription ended = subscription();
+    isPaused = true;
+    ended.giveBack(unsent, session.acks());
+    session.outcomes().release(ended.acks(), false);
+    later(
+        Timeouts.REACTION_MS,
+        () -> {
+          if (isAttached()) {
+            session.outcomes().release(ended.acks(), true);
+          }
+        });
+  }
+
+  /** Whether the link is paused, and has not asked for its next consumer yet. */
+  private boolean awaitsSettlement() {
+    return isPaused && isAccepted();
+  }
+
+  private void consumeAgainIfSettled() {
+    Subscription ended = subscription();
+    if (awaitsSettlement()
+        && isAttached()
+        && !isDraining
+        && session.outgoing().unacked().count(ended.acks()) == 0) {
+      consume(ended.queue(), Objects.requireNonNull(source));
+      ended.onEnded();
+    }
   }
 
   private void onQueueDeleted() {

@@ -6,6 +6,7 @@ import io.quorate.frontend.core.consuming.AckBatch;
 import io.quorate.frontend.core.consuming.AckBatch.Kind;
 import io.quorate.frontend.core.consuming.AckSender;
 import io.quorate.frontend.core.publishing.Transaction;
+import io.quorate.frontend.core.publishing.UnackedDeliveries;
 import io.quorate.frontend.message.AddedAnnotations;
 import io.quorate.message.v1.Feedback;
 import io.quorate.raftqueue.api.Broker;
@@ -127,6 +128,28 @@ final class DeliveryOutcomes {
               lastTakenBack = Math.max(lastTakenBack, id);
               acks.add(Kind.REQUEUE, batch, position, feedback);
             });
+  }
+
+  /**
+   * Tells the client that the queue has taken the messages of a consumer back (specification
+   * 2.6.12). No later outcome has an effect on them.
+   *
+   * @param isSettled false leaves it to the client to settle them
+   */
+  void release(AckBatch consumer, boolean isSettled) {
+    UnackedDeliveries.Receiver tell =
+        (id, batch, position) -> {
+          long wire = id & 0xffff_ffffL;
+          lastTakenBack = Math.max(lastTakenBack, id);
+          session.write(
+              new Disposition(false, wire, wire, isSettled, new DeliveryState.Released()));
+        };
+    if (isSettled) {
+      outgoing.unacked().removeAll(consumer, tell);
+    } else {
+      outgoing.unacked().forEach(consumer, tell);
+    }
+    session.requestFlush();
   }
 
   /**

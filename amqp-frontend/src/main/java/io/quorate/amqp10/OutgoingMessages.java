@@ -56,7 +56,12 @@ final class OutgoingMessages {
 
   /** Whether the client reads slower than messages come; {@link Link#flush} follows. */
   boolean isBehind() {
-    return !waiting.isEmpty() || !connection.socket().isWritable();
+    return window <= 0 || !waiting.isEmpty() || !connection.socket().isWritable();
+  }
+
+  /** How many more frames with messages the client takes now. */
+  long window() {
+    return Math.max(0, window);
   }
 
   /** The session has ended: nothing more is sent. */

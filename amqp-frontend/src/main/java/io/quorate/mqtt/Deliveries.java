@@ -19,6 +19,7 @@ import io.quorate.mqtt.protocol.Topics;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.message.SharedPrefetch;
 import io.quorate.raftqueue.api.rights.AnswerPendingException;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -33,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The packet id of a message follows from its position in the queue. So each node sends it again
  * with the same id, and the client knows it. Of two messages with one id the later waits, and those
  * behind it.
+ *
+ * <p>A message of a shared subscription must not wait here, since another member may be free. So it
+ * comes with a slot of the client's Receive Maximum, and passes those of the session's own queue.
  */
 final class Deliveries {
 
@@ -58,6 +62,12 @@ final class Deliveries {
 
   /** Arrived and not sent yet. */
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(1);
+
+  /** The same for shared subscriptions. */
+  private final ArrayDeque<Waiting> waitingShared = new ArrayDeque<>(0);
+
+  /** Null until there is a shared subscription with QoS 1. */
+  private @Nullable SharedPrefetch slots;
 
   private final RetainedOrder retainedOrder = new RetainedOrder();
   private final CopyCheck copyCheck;
@@ -150,11 +160,21 @@ final class Deliveries {
 
   // ---- to the client
 
+  /** Lets each message of a shared subscription need a slot. */
+  void share(SessionConsumer consumer) {
+    slots = slots == null ? new SharedPrefetch() : slots;
+    consumer.sharePrefetch(slots, maxUnacked, connection::requestFlush);
+  }
+
+  private ArrayDeque<Waiting> waitingOf(SessionConsumer consumer) {
+    return consumer.shared() == null ? waiting : waitingShared;
+  }
+
   void add(SessionConsumer consumer, List<Delivery> deliveries) {
     if (consumer.shared() == null) {
       copyCheck.onArrived(deliveries);
     }
-    deliveries.forEach(delivery -> waiting.add(new Waiting(consumer, delivery)));
+    deliveries.forEach(delivery -> waitingOf(consumer).add(new Waiting(consumer, delivery)));
     send();
     connection.requestFlush();
   }
@@ -164,7 +184,8 @@ final class Deliveries {
       return;
     }
     try {
-      sendWaiting();
+      sendAll(waitingShared);
+      sendAll(waiting);
     } catch (AnswerPendingException pending) {
       isAskingBackend = true;
       connection
@@ -178,10 +199,10 @@ final class Deliveries {
     }
   }
 
-  private void sendWaiting() {
+  private void sendAll(ArrayDeque<Waiting> arrived) {
     Waiting next;
-    while (!isHeld && (next = waiting.peek()) != null && send(next.consumer(), next.delivery())) {
-      waiting.remove();
+    while (!isHeld && (next = arrived.peek()) != null && send(next.consumer(), next.delivery())) {
+      arrived.remove();
       if (next.consumer().shared() == null) {
         retainedOrder.onPassed(next.delivery().getPosition());
         copyCheck.onPassed(next.delivery().getPosition());
@@ -223,7 +244,7 @@ final class Deliveries {
       consumer.drop(delivery, needless, acks);
       return true;
     }
-    if (qos > 0 && unacked.size() >= maxUnacked) {
+    if (qos > 0 && unacked.size() + (slots == null ? 0 : slots.lent()) >= maxUnacked) {
       return false; // all ids may be in use
     }
     if (qos == 2 && staleIds != null && !staleIds.areGone()) {
@@ -442,8 +463,11 @@ final class Deliveries {
 
   /** Messages that the client has room for. */
   long room() {
-    int held = unacked.size() + waiting.size();
-    return isWritable() ? Math.max(0, maxUnacked - held) : 0;
+    return isWritable() ? Math.max(0, maxUnacked - held()) : 0;
+  }
+
+  private int held() {
+    return unacked.size() + waiting.size() + waitingShared.size();
   }
 
   private boolean isWritable() {
@@ -452,12 +476,15 @@ final class Deliveries {
 
   /** Whether a message has arrived that can be neither sent nor dropped now. */
   boolean isStalled() {
-    return !waiting.isEmpty();
+    return !waiting.isEmpty() || !waitingShared.isEmpty();
   }
 
   void flush() {
     send();
     acks.flush(false);
+    if (slots != null) {
+      slots.lend(maxUnacked - held());
+    }
   }
 
   int unackedCount() {
@@ -481,13 +508,14 @@ final class Deliveries {
         }
       }
     }
-    waiting.removeIf(
-        unsent -> {
-          if (unsent.consumer() == consumer) {
-            acks.addUnsent(consumer.acks(), unsent.delivery().getPosition());
-          }
-          return unsent.consumer() == consumer;
-        });
+    waitingOf(consumer)
+        .removeIf(
+            unsent -> {
+              if (unsent.consumer() == consumer) {
+                acks.addUnsent(consumer.acks(), unsent.delivery().getPosition());
+              }
+              return unsent.consumer() == consumer;
+            });
     acks.flush(true);
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.mqtt;
 
+import io.quorate.frontend.core.consuming.Timeouts;
 import io.quorate.mqtt.protocol.MqttException;
 import io.quorate.mqtt.protocol.ReasonCode;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
@@ -75,7 +76,8 @@ final class SessionConsumer extends io.quorate.frontend.core.consuming.Subscript
             start(
                 options,
                 received -> deliveries.add(this, received),
-                () -> connection.endpoint().inTurn(this::onQueueDeleted)),
+                () -> connection.endpoint().inTurn(this::onQueueDeleted),
+                timeoutMs -> connection.endpoint().inTurn(() -> onTimedOut(timeoutMs))),
             (accepted, error) -> {
               if (accepted == null && isOwn) {
                 throw refusal(error);
@@ -90,6 +92,9 @@ final class SessionConsumer extends io.quorate.frontend.core.consuming.Subscript
               if (isClosed) {
                 close();
               } else {
+                if (shared != null && shared.qos() > 0) {
+                  deliveries.share(this);
+                }
                 connection.requestFlush();
               }
               started.complete(true);
@@ -117,6 +122,13 @@ final class SessionConsumer extends io.quorate.frontend.core.consuming.Subscript
     } else { // the client's next connection declares it again
       throw new MqttException(
           ReasonCode.ADMINISTRATIVE_ACTION, "the queue of '%s' was deleted", shared.filter());
+    }
+  }
+
+  private void onTimedOut(long timeoutMs) {
+    if (!isClosed) {
+      throw new MqttException(
+          ReasonCode.ADMINISTRATIVE_ACTION, "%s", Timeouts.describe(queue(), timeoutMs));
     }
   }
 

@@ -34,6 +34,7 @@ final class Deliveries {
   private final AckSender acks;
   private final Set<Subscriber> wantingCredit = new LinkedHashSet<>();
   private boolean isFlushRequested;
+  private boolean hasTimedOut;
   private long lastDelivery;
 
   /** Completes when all acks so far are replicated; null while nobody waits for that. */
@@ -231,9 +232,14 @@ final class Deliveries {
     return (Subscriber) Objects.requireNonNull(ack.batch().consumer());
   }
 
+  /** The node ends the connection for a consumer timeout, which makes no message a failure. */
+  void onTimedOut() {
+    hasTimedOut = true;
+  }
+
   /** Only the end of its connection counts against the delivery limit of a message. */
   void requeue(Subscriber one) {
-    boolean hasFailed = !connection.endpoint().isOpen();
+    boolean hasFailed = !connection.endpoint().isOpen() && !hasTimedOut;
     one.unacked.removeAll(
         (delivery, batch, position) ->
             acks.add(Kind.REQUEUE, batch, position, hasFailed ? Broker.FAILED : null));

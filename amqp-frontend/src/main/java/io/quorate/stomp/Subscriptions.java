@@ -1,6 +1,7 @@
 package io.quorate.stomp;
 
 import com.google.protobuf.ByteString;
+import io.quorate.frontend.core.consuming.Timeouts;
 import io.quorate.frontend.message.StompFormat;
 import io.quorate.raftqueue.api.access.QueueDeclarations.Declared;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
@@ -156,7 +157,10 @@ final class Subscriptions {
         .events()
         .post(
             one.start(
-                one.options(), arrived -> deliveries.deliver(one, arrived), () -> endIfGone(one)),
+                one.options(),
+                arrived -> deliveries.deliver(one, arrived),
+                () -> endIfGone(one),
+                timeoutMs -> onTimedOut(one, timeoutMs)),
             (handle, error) -> {
               if (handle == null) {
                 started.completeExceptionally(one.refusal(error));
@@ -218,6 +222,15 @@ final class Subscriptions {
   /** Ends the subscriptions whose queues the user may not read any more. */
   void onAccessChanged() {
     List.copyOf(byTag.values()).forEach(this::endIfGone);
+  }
+
+  /** Ends the connection, as RabbitMQ does: clients take no notice of an error alone. */
+  private void onTimedOut(Subscriber one, long timeoutMs) {
+    if (connection.endpoint().isOpen()) {
+      deliveries.onTimedOut();
+      connection.onFailure(
+          StompException.named("PRECONDITION_FAILED", Timeouts.describe(one.queue(), timeoutMs)));
+    }
   }
 
   private void endIfGone(Subscriber one) {

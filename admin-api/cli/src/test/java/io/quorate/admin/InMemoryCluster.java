@@ -493,7 +493,8 @@ public final class InMemoryCluster {
             new GetResult(
                 Delivery.newBuilder().setPosition(position).setMessage(message).build(),
                 1,
-                state.ready.size()));
+                state.ready.size(),
+                new CompletableFuture<>()));
       }
     }
 

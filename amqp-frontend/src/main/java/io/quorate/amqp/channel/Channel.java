@@ -64,7 +64,7 @@ public final class Channel implements ChannelEndpoint {
     this.acks = new AckSender(connection, number, this::onAckAnswered);
     this.methods = new MethodQueue(connection, output, acks, this::onError);
     this.transaction = new Transaction(connection.flowControl());
-    this.consumers = new Consumers(connection, output, methods, acks, transaction);
+    this.consumers = new Consumers(connection, output, methods, acks, transaction, this::onError);
     DirectReplyTo directReplyTo = new DirectReplyTo(connection, methods, consumers);
     this.publisher = new Publisher(connection, output, methods, acks, transaction, directReplyTo);
     this.dispatcher =
@@ -136,6 +136,7 @@ public final class Channel implements ChannelEndpoint {
     if (state == State.OPEN) {
       publisher.flushConfirms();
       consumers.credit().grantRequested();
+      consumers.credit().lendSlots();
     }
   }
 

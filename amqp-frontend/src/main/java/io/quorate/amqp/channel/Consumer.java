@@ -36,7 +36,15 @@ final class Consumer extends Subscription {
   State state = State.STARTING;
   // deliveries that the broker counts as unacknowledged by this consumer
   int unacked;
+  // those of them that wait for room in the channel
+  int parked;
   boolean isCreditRequested;
+
+  /** Its queue has taken its messages back, and the client has acknowledged none of them since. */
+  boolean hasTimedOut;
+
+  /** Whether its deliveries count against the prefetch of the channel. */
+  boolean isCounted = true;
 
   /** Later deliveries are requeued: the user may not read the queue any more. */
   boolean isRevoked;

@@ -2,6 +2,7 @@ package io.quorate.amqp.channel;
 
 import io.quorate.amqp.Errors;
 import io.quorate.amqp.connection.Connection;
+import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.amqp.protocol.method.BasicCancel;
 import io.quorate.amqp.protocol.method.BasicCancelOk;
 import io.quorate.amqp.protocol.method.BasicConsume;
@@ -13,6 +14,8 @@ import io.quorate.frontend.core.consuming.StreamOptions;
 import io.quorate.frontend.core.metrics.DropReason;
 import io.quorate.frontend.core.publishing.Transaction;
 import io.quorate.message.v1.Delivery;
+import io.quorate.message.v1.Feedback;
+import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -35,6 +38,7 @@ final class Consumers {
   private final AckSender acks;
   private final Map<String, Consumer> consumers = new LinkedHashMap<>();
   private final ConsumerCredit credit;
+  private final AckTimeouts timeouts;
   private final Deliveries deliveries;
   // of later consumers; 0: the client sets no limit
   private int prefetch;
@@ -43,19 +47,36 @@ final class Consumers {
   private @Nullable Runnable onReleased;
   private boolean isReleased;
 
+  /** For the messages that the channel has at its end. A timeout makes none of them a failure. */
+  private @Nullable Feedback endFeedback = Broker.FAILED;
+
   Consumers(
       Connection connection,
       ChannelOutput output,
       MethodQueue methods,
       AckSender acks,
-      Transaction transaction) {
+      Transaction transaction,
+      java.util.function.Consumer<ProtocolException> closeChannel) {
     this.connection = connection;
     this.context = connection.context();
     this.output = output;
     this.methods = methods;
     this.acks = acks;
-    this.credit = new ConsumerCredit(consumers.values(), output);
-    this.deliveries = new Deliveries(context.metrics(), output, acks, credit, transaction);
+    this.credit =
+        new ConsumerCredit(
+            consumers.values(), output, () -> context.broker().catalog().membership().level());
+    this.timeouts =
+        new AckTimeouts(
+            connection, output.number(), credit, error -> closeAfterTimeout(closeChannel, error));
+    this.deliveries = new Deliveries(connection, output, acks, credit, transaction, timeouts);
+  }
+
+  private void closeAfterTimeout(
+      java.util.function.Consumer<ProtocolException> closeChannel, ProtocolException error) {
+    if (!isClosing()) {
+      endFeedback = null;
+      closeChannel.accept(error);
+    }
   }
 
   ConsumerCredit credit() {
@@ -128,6 +149,7 @@ final class Consumers {
       requireOwnPrefetch(method, queue);
     }
     consumers.put(tag, consumer);
+    timeouts.onConsume(queue);
     ConsumerOptions options =
         new ConsumerOptions(
             method.noAck(),
@@ -139,7 +161,10 @@ final class Consumers {
             ConsumerOptions.timeoutMs(method.arguments()));
     methods.awaitOutcome(
         consumer.start(
-            options, arrived -> onDeliveries(consumer, arrived), () -> onQueueDeleted(consumer)),
+            options,
+            arrived -> onDeliveries(consumer, arrived),
+            () -> onQueueDeleted(consumer),
+            timeoutMs -> onTimedOut(consumer, timeoutMs)),
         (handle, error) -> {
           if (handle == null) {
             onRefused(consumer, Objects.requireNonNull(error), onNotFound);
@@ -201,7 +226,7 @@ final class Consumers {
     if (consumer.isQueueDeleted()) {
       onQueueDeleted(consumer);
     } else {
-      credit.request(consumer);
+      credit.onActivated(consumer);
     }
   }
 
@@ -245,8 +270,22 @@ final class Consumers {
   }
 
   private void notifyCancelled(Consumer consumer) {
-    if (!isClosing() && connection.clientSupports("consumer_cancel_notify")) {
+    if (canNotify()) {
       output.write(new BasicCancel(consumer.tag, true));
+    }
+  }
+
+  private boolean canNotify() {
+    return !isClosing() && connection.clientSupports("consumer_cancel_notify");
+  }
+
+  private void onTimedOut(Consumer consumer, long timeoutMs) {
+    boolean isNotified = consumer.state == Consumer.State.ACTIVE && canNotify();
+    onQueueDeleted(consumer);
+    if (isNotified) {
+      timeouts.awaitReaction(consumer, timeoutMs);
+    } else {
+      timeouts.closeChannel(consumer.queue(), timeoutMs);
     }
   }
 
@@ -268,9 +307,11 @@ final class Consumers {
     Consumer consumer = consumers.remove(method.consumerTag());
     BasicCancelOk ok = new BasicCancelOk(method.consumerTag());
     if (consumer == null) {
+      timeouts.onCancel(method.consumerTag());
       methods.replyUnless(method.noWait(), ok);
       return;
     }
+    acks.flush(false);
     credit.grantRemaining(consumer);
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
     methods.await(ended, done -> methods.replyUnless(method.noWait(), ok));
@@ -324,7 +365,7 @@ final class Consumers {
     ending--;
     Runnable whenDone = onReleased;
     if (ending == 0 && whenDone != null && !isReleased) {
-      deliveries.requeueAll();
+      deliveries.requeueAll(endFeedback);
       acks.flush(true);
       isReleased = true;
       whenDone.run();

@@ -2,6 +2,7 @@ package io.quorate.amqp.channel;
 
 import com.google.protobuf.ByteString;
 import io.quorate.amqp.Errors;
+import io.quorate.amqp.connection.Connection;
 import io.quorate.amqp.protocol.method.BasicDeliver;
 import io.quorate.amqp.protocol.method.BasicGetOk;
 import io.quorate.frontend.core.consuming.AckBatch;
@@ -10,20 +11,24 @@ import io.quorate.frontend.core.consuming.AckSender;
 import io.quorate.frontend.core.metrics.FrontendMetrics;
 import io.quorate.frontend.core.publishing.Transaction;
 import io.quorate.frontend.core.publishing.UnackedDeliveries;
+import io.quorate.frontend.core.socket.EventQueue;
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.PropertyEncoder;
 import io.quorate.message.v1.Delivery;
+import io.quorate.message.v1.Feedback;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.message.GetResult;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The deliveries of a channel: gives them their tags, writes them, and takes the client's acks.
- * Deliveries beyond the channel's prefetch are parked until there is room: its consumers may have
- * been granted more together.
+ * The deliveries of a channel: gives them their tags, writes them, and takes the client's acks. A
+ * delivery that needs no slot of the channel's prefetch is parked until there is room: see {@link
+ * ConsumerCredit#isLimitedHere}.
  */
 final class Deliveries {
 
@@ -33,6 +38,8 @@ final class Deliveries {
   private record Parked(Consumer consumer, Delivery delivery) {}
 
   private final FrontendMetrics metrics;
+  private final EventQueue events;
+  private final AckTimeouts timeouts;
   private final ChannelOutput output;
   private final AckSender acks;
   private final ConsumerCredit credit;
@@ -46,12 +53,15 @@ final class Deliveries {
   private long lastTag;
 
   Deliveries(
-      FrontendMetrics metrics,
+      Connection connection,
       ChannelOutput output,
       AckSender acks,
       ConsumerCredit credit,
-      Transaction transaction) {
-    this.metrics = metrics;
+      Transaction transaction,
+      AckTimeouts timeouts) {
+    this.metrics = connection.context().metrics();
+    this.events = connection.events();
+    this.timeouts = timeouts;
     this.output = output;
     this.acks = acks;
     this.credit = credit;
@@ -76,13 +86,18 @@ final class Deliveries {
         continue;
       }
       consumer.unacked++;
-      if (credit.isChannelFull()) {
+      if (hasToWait(consumer)) {
         parked.add(new Parked(consumer, delivery));
+        consumer.parked++;
       } else {
         deliver(consumer, delivery);
       }
     }
     credit.request(consumer);
+  }
+
+  private boolean hasToWait(Consumer consumer) {
+    return consumer.parked > 0 || (credit.isChannelFull() && credit.isLimitedHere(consumer));
   }
 
   private void deliver(Consumer consumer, Delivery delivery) {
@@ -120,18 +135,26 @@ final class Deliveries {
       if (next == null) {
         break;
       }
+      next.consumer().parked--;
       deliver(next.consumer(), next.delivery());
     }
-    if (credit.hasChannelPrefetch()) {
-      credit.requestForAll();
-    }
+    credit.requestForLimited();
   }
 
   /** Registers a message fetched with {@code basic.get} and returns the method to write. */
-  BasicGetOk addFetched(QueueRef queue, GetResult result, Delivery delivery, boolean autoAck) {
+  BasicGetOk addFetched(
+      QueueDefinition queue, GetResult result, Delivery delivery, boolean autoAck) {
     lastTag++;
     if (!autoAck) {
-      unacked.add(lastTag, new AckBatch(queue, result.consumer(), null), delivery.getPosition());
+      long tag = lastTag;
+      unacked.add(tag, new AckBatch(queue.ref(), result.consumer(), null), delivery.getPosition());
+      events.post(
+          result.timeout(),
+          (timeoutMs, error) -> {
+            // Its requeue would take the message from a later get of this node.
+            unacked.remove(tag, (at, batch, position) -> {});
+            timeouts.onGetTimedOut(queue, Objects.requireNonNull(timeoutMs));
+          });
     }
     metrics.got(autoAck, delivery.getRedelivered());
     Message message = delivery.getMessage();
@@ -206,7 +229,6 @@ final class Deliveries {
 
   private void onAcked() {
     deliverParked();
-    output.requestFlush();
   }
 
   private UnackedDeliveries.Receiver receiver(Kind kind) {
@@ -221,17 +243,20 @@ final class Deliveries {
   private void onAcked(AckBatch batch) {
     if (batch.consumer() instanceof Consumer consumer) {
       credit.onAcked(consumer);
+      if (consumer.hasTimedOut) {
+        timeouts.onLateAck(consumer);
+      }
     }
   }
 
   // ---- the end
 
   /** The channel is closed: requeues all unacknowledged deliveries, uncommitted acks included. */
-  void requeueAll() {
+  void requeueAll(@Nullable Feedback feedback) {
     rollback();
     unacked.removeAll(
         (tag, batch, position) -> {
-          acks.add(Kind.REQUEUE, batch, position, Broker.FAILED);
+          acks.add(Kind.REQUEUE, batch, position, feedback);
           onAcked(batch);
         });
     parked.forEach(this::requeueParked);
@@ -253,5 +278,6 @@ final class Deliveries {
   private void requeueParked(Parked next) {
     acks.addUnsent(next.consumer().acks(), next.delivery().getPosition());
     next.consumer().unacked--;
+    next.consumer().parked--;
   }
 }

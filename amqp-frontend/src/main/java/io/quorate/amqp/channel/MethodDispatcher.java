@@ -243,7 +243,7 @@ final class MethodDispatcher {
       return;
     }
     tap.onDelivered(queue, delivery, true, method.noAck());
-    BasicGetOk ok = deliveries.addFetched(queue.ref(), result, delivery, method.noAck());
+    BasicGetOk ok = deliveries.addFetched(queue, result, delivery, method.noAck());
     Message message =
         BasicFormat.convert(new QueueTransformation(context, queue).apply(delivery.getMessage()));
     OutputMemory memory = connection.outputMemory();

@@ -36,7 +36,8 @@ class AcknowledgementTimeoutTest {
                                         .build())
                                 .build(),
                             1,
-                            0));
+                            0,
+                            new CompletableFuture<>()));
                 default -> throw new AssertionError(method);
               },
           (proxy, method, arguments) ->

@@ -1,16 +1,20 @@
 package io.quorate.raftqueue.client;
 
 import io.quorate.link.v1.ConsumerState;
+import io.quorate.link.v1.ConsumerTimedOut;
 import io.quorate.link.v1.PendingRelease;
 import io.quorate.link.v1.Reply;
 import io.quorate.link.v1.Request;
+import io.quorate.link.v1.SlotRequest;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.message.Completion;
 import io.quorate.raftqueue.api.message.ConsumerHandle;
 import io.quorate.raftqueue.api.message.ConsumerOptions;
 import io.quorate.raftqueue.api.message.DeliveryListener;
+import io.quorate.raftqueue.api.message.GetResult;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -45,6 +49,14 @@ final class ClientConsumer implements ConsumerHandle {
 
   /** Credit granted since the last message to the leader. */
   long unsentCredit;
+
+  final ClientSlots slots = new ClientSlots();
+
+  /** For gets, by position: see {@link GetResult#timeout}. */
+  private @Nullable Map<Long, CompletableFuture<Long>> timeoutsOfGets;
+
+  /** The timeout for which the leader ends it; 0 if that is not the reason. */
+  private long exceededTimeoutMs;
 
   /** Its requeues that the leader has not answered. */
   private int requeues;
@@ -148,6 +160,55 @@ final class ClientConsumer implements ConsumerHandle {
         });
   }
 
+  @Override
+  public void sharePrefetch(int size) {
+    withClient(
+        owner -> {
+          slots.size = size;
+          owner.consumers.grant(this, 0, 0);
+          owner.connection.scheduleSender();
+        });
+  }
+
+  @Override
+  public boolean grantSlots(int answered, int count, boolean isFull) {
+    boolean[] isLent = {false};
+    withClient(
+        owner -> {
+          isLent[0] = owner.connection.isAttached();
+          if (isLent[0]) {
+            slots.grant(answered, count, isFull);
+            owner.consumers.grant(this, 0, 0);
+            owner.connection.scheduleSender();
+          }
+        });
+    return isLent[0];
+  }
+
+  /** Whether slots have to wait, as credit does: see {@link #beginRequeue}. */
+  boolean isRequeuing() {
+    return requeues > 0;
+  }
+
+  void onSlotRequest(SlotRequest request, List<Runnable> callbacks) {
+    slots.onBack(request.getReturned());
+    tellOfSlots(request.getAsked(), request.getReturned(), request.getHasBacklog(), callbacks);
+  }
+
+  /** Its leader is lost, or its queue has moved: other queues can have the slots. */
+  void takeSlotsBack(List<Runnable> callbacks) {
+    if (slots.size > 0) {
+      tellOfSlots(0, slots.takeBack(), false, callbacks);
+    }
+  }
+
+  private void tellOfSlots(int asked, int returned, boolean hasBacklog, List<Runnable> callbacks) {
+    DeliveryListener told = listener;
+    if (told != null) {
+      callbacks.add(() -> told.onSlotRequest(asked, returned, hasBacklog));
+    }
+  }
+
   /**
    * Withholds new credit until a requeue is answered. Its messages are ready only when it is
    * applied, so the leader would use earlier credit for the messages behind them.
@@ -169,7 +230,7 @@ final class ClientConsumer implements ConsumerHandle {
           if (--requeues > 0) {
             return;
           }
-          if (withheldCredit > 0) {
+          if (withheldCredit > 0 || slots.anyUnsent()) {
             owner.consumers.grant(this, withheldCredit, 0);
             withheldCredit = 0;
             owner.connection.scheduleSender();
@@ -226,7 +287,40 @@ final class ClientConsumer implements ConsumerHandle {
     }
   }
 
+  // ---- an end by the leader
+
+  /** The gets of a node lose only the named messages. Any other consumer is ended next. */
+  void onTimedOut(ConsumerTimedOut notice, List<Runnable> callbacks) {
+    if (listener != null) {
+      exceededTimeoutMs = notice.getTimeoutMs();
+    }
+    for (long position : notice.getPositionsList()) {
+      unacked.remove(position);
+      CompletableFuture<Long> get = timeoutsOfGets == null ? null : timeoutsOfGets.remove(position);
+      if (get != null) {
+        callbacks.add(() -> get.complete(notice.getTimeoutMs()));
+      }
+    }
+  }
+
+  /** Tells the listener why no further message comes. */
+  void notifyEnded(List<Runnable> callbacks) {
+    DeliveryListener told = listener;
+    long timeoutMs = exceededTimeoutMs;
+    if (told != null) {
+      callbacks.add(timeoutMs > 0 ? () -> told.onTimedOut(timeoutMs) : told::onQueueDeleted);
+    }
+  }
+
   // ---- unacknowledged messages
+
+  void addGotten(long position, CompletableFuture<Long> timeout) {
+    addUnacked(position);
+    if (timeoutsOfGets == null) {
+      timeoutsOfGets = new HashMap<>();
+    }
+    timeoutsOfGets.put(position, timeout);
+  }
 
   void addUnacked(long position) {
     unacked.put(position, client.nextReception());
@@ -246,7 +340,9 @@ final class ClientConsumer implements ConsumerHandle {
   }
 
   void removeUnacked(long position, long reception) {
-    unacked.remove(position, reception);
+    if (unacked.remove(position, reception) && timeoutsOfGets != null) {
+      timeoutsOfGets.remove(position);
+    }
   }
 
   /** Enters its receptions where a message has no later one. */
@@ -257,6 +353,9 @@ final class ClientConsumer implements ConsumerHandle {
   /** Forgets messages that another consumer of the node has received later. */
   void retain(Map<Long, Long> latestReceptions) {
     unacked.entrySet().removeIf(one -> !one.getValue().equals(latestReceptions.get(one.getKey())));
+    if (timeoutsOfGets != null) {
+      timeoutsOfGets.keySet().retainAll(unacked.keySet());
+    }
   }
 
   /**
@@ -280,6 +379,7 @@ final class ClientConsumer implements ConsumerHandle {
         .setTimeoutMs(options.timeoutMs())
         .setPriority(options.priority())
         .setCredit(credit)
+        .setSharedPrefetch(slots.size)
         .setWindowBytes(options.windowBytes() == Long.MAX_VALUE ? 0 : options.windowBytes())
         .setInFlightBytes(inFlightBytes)
         .setForGets(listener == null)

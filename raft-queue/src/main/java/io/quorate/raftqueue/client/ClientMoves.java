@@ -145,11 +145,16 @@ final class ClientMoves {
    *
    * @param move that has brought it here; 0 if the leader has the consumers
    */
-  void takeOver(long queueId, long move, List<ClientMoves> all, List<Detained> waiting) {
+  void takeOver(
+      long queueId,
+      long move,
+      List<ClientMoves> all,
+      List<Detained> waiting,
+      List<Runnable> callbacks) {
     synchronized (client.lock) {
       for (ClientMoves other : all) {
         if (other != this) {
-          takeConsumers(queueId, other);
+          takeConsumers(queueId, other, callbacks);
         }
       }
       if (move != 0) { // the leader waits for each node, also for one without consumers
@@ -160,12 +165,13 @@ final class ClientMoves {
     }
   }
 
-  private void takeConsumers(long queueId, ClientMoves other) {
+  private void takeConsumers(long queueId, ClientMoves other, List<Runnable> callbacks) {
     synchronized (other.client.lock) {
       other.arrivals.remove(queueId);
       client.receptions = Math.max(client.receptions, other.client.receptions);
       for (ClientConsumer consumer : other.consumers.allOf(queueId)) {
         other.consumers.giveUp(consumer);
+        consumer.takeSlotsBack(callbacks);
         consumer.client = client;
         consumers.takeOver(consumer);
       }

@@ -1,15 +1,16 @@
 package io.quorate.raftqueue.client;
 
 import io.quorate.link.v1.Attach;
+import io.quorate.link.v1.ConsumerTimedOut;
 import io.quorate.link.v1.Credit;
 import io.quorate.link.v1.PendingRelease;
 import io.quorate.link.v1.QueueHandover;
+import io.quorate.link.v1.SlotRequest;
 import io.quorate.link.v1.Turn;
 import io.quorate.link.v1.Work;
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.OperationOrBuilder;
-import io.quorate.raftqueue.api.message.DeliveryListener;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -171,18 +172,28 @@ final class ConsumerTable {
     consumer.ended = true;
     consumer.cancelled = true;
     removeIfIdle(consumer);
-    DeliveryListener listener = consumer.listener();
-    if (listener != null) {
-      callbacks.add(listener::onQueueDeleted);
+    consumer.notifyEnded(callbacks);
+  }
+
+  void onTimedOut(ConsumerTimedOut notice, List<Runnable> callbacks) {
+    ClientConsumer consumer = consumers.get(notice.getConsumer());
+    if (consumer != null) {
+      consumer.onTimedOut(notice, callbacks);
+    }
+  }
+
+  void onSlotRequest(SlotRequest request, List<Runnable> callbacks) {
+    ClientConsumer consumer = consumers.get(request.getConsumer());
+    if (consumer != null) {
+      consumer.onSlotRequest(request, callbacks);
     }
   }
 
   /** The shard is given up: its queues count as deleted. */
   void endAll(List<Runnable> callbacks) {
     for (ClientConsumer consumer : consumers.values()) {
-      DeliveryListener listener = consumer.listener();
-      if (listener != null && !consumer.ended) {
-        callbacks.add(listener::onQueueDeleted);
+      if (!consumer.ended) {
+        consumer.notifyEnded(callbacks);
       }
     }
     consumers.clear();
@@ -209,9 +220,10 @@ final class ConsumerTable {
     }
   }
 
-  /** The attachment has ended. */
-  void pauseMembers(List<Runnable> callbacks) {
+  /** The attachment has ended: members pause, and slots return. */
+  void onDetached(List<Runnable> callbacks) {
     for (ClientConsumer consumer : consumers.values()) {
+      consumer.takeSlotsBack(callbacks);
       ClientMember member = consumer.member();
       if (member != null && !consumer.cancelling) {
         member.pause(callbacks);
@@ -239,7 +251,11 @@ final class ConsumerTable {
           Credit.newBuilder()
               .setConsumer(consumer.id())
               .setCredits(consumer.unsentCredit)
-              .setBytes(consumer.unsentBytes));
+              .setBytes(consumer.unsentBytes)
+              .setSharedPrefetch(consumer.slots.size));
+      if (!consumer.isRequeuing()) {
+        consumer.slots.addTo(work, consumer.id());
+      }
       consumer.unsentCredit = 0;
       consumer.unsentBytes = 0;
     }

@@ -61,6 +61,8 @@ final class LeaderMessages {
     }
     message.getRepliesList().forEach(reply -> replied(reply, callbacks));
     message.getDeliveriesList().forEach(deliveries -> delivered(deliveries, callbacks));
+    message.getSlotRequestsList().forEach(request -> consumers.onSlotRequest(request, callbacks));
+    message.getTimeoutsList().forEach(notice -> consumers.onTimedOut(notice, callbacks));
     message.getTurnsList().forEach(turn -> consumers.onTurn(turn, callbacks));
     message.getEndedConsumersList().forEach(id -> consumers.ended(id, callbacks));
     DeliveryGrants grants = connection.grants;
@@ -69,9 +71,9 @@ final class LeaderMessages {
     }
     if (message.getNotLeader()) {
       connection.leaderLost();
-      consumers.pauseMembers(callbacks);
+      consumers.onDetached(callbacks);
     } else if (message.getAttachAgain()) {
-      consumers.pauseMembers(callbacks);
+      consumers.onDetached(callbacks);
       connection.attachAgain();
     }
   }
@@ -127,8 +129,8 @@ final class LeaderMessages {
       consumer.onAccepted(reply);
       if (reply.hasGet()) {
         ClientConsumer forGets = consumers.forGets(consumer);
-        if (hasUnackedMessage(pending, reply)) {
-          forGets.addUnacked(reply.getGet().getDelivery().getPosition());
+        if (hasUnackedMessage(pending, reply) && pending.future() instanceof PendingGet get) {
+          forGets.addGotten(reply.getGet().getDelivery().getPosition(), get.timeout);
         } else {
           consumers.removeIfIdle(forGets);
         }
@@ -195,6 +197,7 @@ final class LeaderMessages {
       }
     }
     consumer.credit -= deliveries.size();
+    consumer.slots.onBack(deliveries.size());
     callbacks.add(() -> listener.onDeliveries(deliveries));
   }
 }

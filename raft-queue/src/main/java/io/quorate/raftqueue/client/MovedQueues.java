@@ -296,7 +296,7 @@ public final class MovedQueues {
     ShardClient target = place == null ? null : clients.get(place.shard());
     if (place != null && target != null && (hasMoved || !route.awaitsCatalog)) {
       // Until the route is open, whoever finds it closed waits for the lock of this object.
-      target.moves.takeOver(id, hasMoved ? place.placedBy() : 0, all, take(route));
+      target.moves.takeOver(id, hasMoved ? place.placedBy() : 0, all, take(route), callbacks);
       route.placedBy = place.placedBy();
       route.awaitsCatalog = false;
       route.hasAskedForDeliveries = false;

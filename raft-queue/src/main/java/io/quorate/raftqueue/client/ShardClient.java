@@ -337,13 +337,15 @@ public final class ShardClient {
     ConsumerOptions options = new ConsumerOptions(false, false, 0, 0);
     ClientConsumer consumer = new ClientConsumer(this, -queue.id(), queue, options, null);
     Get.Builder get = Get.newBuilder().setAutoAck(autoAck).setConsumer(consumer.id());
-    return request(queue, Request.newBuilder().setGet(get), consumer)
-        .thenApply(
-            reply ->
-                new GetResult(
-                    reply.getGet().hasDelivery() ? reply.getGet().getDelivery() : null,
-                    consumer.id(),
-                    reply.getGet().getRemaining()));
+    PendingGet pending = new PendingGet();
+    request(Request.newBuilder().setQueueId(queue.id()).setGet(get), consumer, pending);
+    return pending.thenApply(
+        reply ->
+            new GetResult(
+                reply.getGet().hasDelivery() ? reply.getGet().getDelivery() : null,
+                consumer.id(),
+                reply.getGet().getRemaining(),
+                pending.timeout));
   }
 
   /** The requests that involve no consumer: statistics, peek, purge and delete. */
@@ -461,7 +463,7 @@ public final class ShardClient {
   public void leaderFound(LeaderRoute leader) {
     handle(
         callbacks -> {
-          consumers.pauseMembers(callbacks);
+          consumers.onDetached(callbacks);
           connection.leaderFound(leader);
         });
   }
@@ -469,7 +471,7 @@ public final class ShardClient {
   public void leaderLost() {
     handle(
         callbacks -> {
-          consumers.pauseMembers(callbacks);
+          consumers.onDetached(callbacks);
           connection.leaderLost();
         });
   }

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.shard;
 
 import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +25,8 @@ final class CatalogWatcher {
   /**
    * @param retry runs on the loop
    */
+  private volatile Set<Integer> drainedNodes = Set.of();
+
   CatalogWatcher(EventLoop loop, QueueDefinitions definitions, Runnable retry) {
     this.loop = loop;
     this.definitions = definitions;
@@ -32,7 +35,11 @@ final class CatalogWatcher {
 
   /** Any thread. */
   void catalogChanged() {
-    if (waiting || settingsVersion != definitions.settingsVersion()) {
+    Set<Integer> drained = definitions.nodesAboutToStop();
+    if (waiting
+        || settingsVersion != definitions.settingsVersion()
+        || !drained.equals(drainedNodes)) {
+      drainedNodes = drained;
       settingsVersion = definitions.settingsVersion();
       loop.execute(retry);
     }

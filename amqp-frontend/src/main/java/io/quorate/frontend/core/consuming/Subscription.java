@@ -21,8 +21,10 @@ import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.message.ConsumerHandle;
 import io.quorate.raftqueue.api.message.ConsumerOptions;
 import io.quorate.raftqueue.api.message.DeleteCondition;
+import io.quorate.raftqueue.api.message.DeliveryListener;
 import io.quorate.raftqueue.api.message.GetResult;
 import io.quorate.raftqueue.api.message.MessageSize;
+import io.quorate.raftqueue.api.message.SharedPrefetch;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -31,6 +33,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +57,7 @@ public class Subscription {
   private final QueueTransformation transformation;
   private final CostlyWork work;
   private final ConsumerRoom.Place place;
+  private final LongConsumer logTimeout;
 
   /** Deliveries that wait for their turn, and what must not overtake them. */
   private final ArrayDeque<Runnable> backlog = new ArrayDeque<>(0);
@@ -63,6 +67,8 @@ public class Subscription {
   private @Nullable AckBatch acks;
   private StreamOptions streamOptions = StreamOptions.DEFAULT;
   private @Nullable Runnable reportEnd;
+  private SharedPrefetch.@Nullable Share share;
+  private Runnable onSlotRequest = () -> {};
   private boolean isAutoAck;
   private boolean isQueueDeleted;
   private boolean isEnded;
@@ -89,6 +95,8 @@ public class Subscription {
     this.transformation = new QueueTransformation(context, queue);
     this.work = CostlyWork.of(connection, CostlyWork.Kind.DELIVERY);
     this.place = context.consumerRoom().placeFor(asked.arguments());
+    this.logTimeout =
+        timeoutMs -> Timeouts.log(connection, "consumer '" + asked.tag() + "'", queue, timeoutMs);
   }
 
   /** Takes one message without a subscription. */
@@ -127,6 +135,7 @@ public class Subscription {
     return queue.isStream() ? MAX_UNACKED_OF_STREAM : Integer.MAX_VALUE;
   }
 
+  /** Whether the queue has ended the consumer, also for another reason than its deletion. */
   public final boolean isQueueDeleted() {
     return isQueueDeleted;
   }
@@ -149,34 +158,44 @@ public class Subscription {
     hasSelector = true;
   }
 
-  /** Asks the queue. The caller passes the answer to {@link #onAccepted}, even if it is late. */
+  /**
+   * Asks the queue. The caller passes the answer to {@link #onAccepted}, even if it is late.
+   *
+   * @param onTimedOut receives the consumer timeout in milliseconds when the queue has ended the
+   *     consumer for it, also after a cancel. The protocol must make its client recover
+   */
   public final CompletableFuture<ConsumerHandle> start(
-      ConsumerOptions options, Consumer<List<Delivery>> onDeliveries, Runnable onQueueDeleted) {
+      ConsumerOptions options,
+      Consumer<List<Delivery>> onDeliveries,
+      Runnable onQueueDeleted,
+      LongConsumer onTimedOut) {
     isAutoAck = options.autoAck();
     Consumer<List<Delivery>> pass =
         deliveries -> {
           window.delivered(deliveries.size());
+          if (share != null) {
+            share.takeBack(deliveries.size());
+          }
           onDeliveries.accept(deliveries);
         };
-    Consumer<List<Delivery>> counted = deliveries -> onArrived(deliveries, pass);
-    Runnable onDeleted =
-        () ->
-            afterBacklog(
-                () -> {
-                  isQueueDeleted = true;
-                  onQueueDeleted.run();
-                });
+    DeliveryListener listener = new QueueListener(pass, onQueueDeleted, onTimedOut);
     Broker broker = context.broker();
     return place.start(
         () ->
             queue.isStream()
                 ? new StreamConsumer(
-                        broker, events, queue, options, streamOptions, counted, onDeleted)
+                        broker,
+                        events,
+                        queue,
+                        options,
+                        streamOptions,
+                        listener::onDeliveries,
+                        listener::onQueueDeleted)
                     .within(memory)
                     .inTurns(work, this::isCostly)
                     .start()
                 : broker
-                    .consume(queue.ref(), options, memory.listener(counted, onDeleted))
+                    .consume(queue.ref(), options, memory.listener(listener))
                     .<ConsumerHandle>thenApply(QueueHandle::new));
   }
 
@@ -315,6 +334,24 @@ public class Subscription {
     }
   }
 
+  /**
+   * Lets each further delivery need a slot of a prefetch that the consumer shares with others. Not
+   * for a stream, and not without acks. A later call changes only the size.
+   *
+   * @param onRequest has {@link SharedPrefetch#lend} called at the end of the burst
+   */
+  public final void sharePrefetch(SharedPrefetch prefetch, int size, Runnable onRequest) {
+    if (share == null) {
+      share = prefetch.add(handle());
+      onSlotRequest = onRequest;
+    }
+    handle().sharePrefetch(size);
+  }
+
+  public final boolean sharesPrefetch() {
+    return share != null;
+  }
+
   /** See {@link QueueTransformation#apply}. */
   public final Message transform(Delivery delivery) {
     return transformation.apply(delivery.getMessage());
@@ -391,6 +428,10 @@ public class Subscription {
     hold(-heldBytes);
     isEnded = true;
     place.leave();
+    if (share != null) {
+      share.leave();
+      onSlotRequest.run();
+    }
     context.metrics().consumerEnded();
     reportEnd();
   }
@@ -399,6 +440,51 @@ public class Subscription {
     if (reportEnd != null) {
       reportEnd.run();
       reportEnd = null;
+    }
+  }
+
+  /** What the queue tells, on the connection's thread. An end does not overtake the backlog. */
+  private final class QueueListener implements DeliveryListener {
+    private final Consumer<List<Delivery>> pass;
+    private final Runnable onDeleted;
+    private final LongConsumer onTimeout;
+
+    QueueListener(Consumer<List<Delivery>> pass, Runnable onDeleted, LongConsumer onTimeout) {
+      this.pass = pass;
+      this.onDeleted = onDeleted;
+      this.onTimeout = onTimeout;
+    }
+
+    @Override
+    public void onDeliveries(List<Delivery> deliveries) {
+      onArrived(deliveries, pass);
+    }
+
+    @Override
+    public void onQueueDeleted() {
+      end(onDeleted);
+    }
+
+    @Override
+    public void onTimedOut(long timeoutMs) {
+      logTimeout.accept(timeoutMs);
+      end(() -> onTimeout.accept(timeoutMs));
+    }
+
+    private void end(Runnable then) {
+      afterBacklog(
+          () -> {
+            isQueueDeleted = true;
+            then.run();
+          });
+    }
+
+    @Override
+    public void onSlotRequest(int asked, int returned, boolean hasBacklog) {
+      if (share != null) {
+        share.onRequest(asked, returned, hasBacklog);
+        onSlotRequest.run();
+      }
     }
   }
 
@@ -423,6 +509,16 @@ public class Subscription {
     @Override
     public void grant(int credits, long bytes) {
       atQueue.grant(credits, bytes);
+    }
+
+    @Override
+    public void sharePrefetch(int size) {
+      atQueue.sharePrefetch(size);
+    }
+
+    @Override
+    public boolean grantSlots(int answered, int slots, boolean isFull) {
+      return atQueue.grantSlots(answered, slots, isFull);
     }
 
     @Override

@@ -118,6 +118,15 @@ public final class UnackedDeliveries {
     skipAckedHead();
   }
 
+  /** Passes on those of one consumer, oldest first, and keeps them. */
+  public void forEach(AckBatch batch, Receiver receiver) {
+    for (int index = head; index < tail; index++) {
+      if (batches[index] == batch) {
+        receiver.accept(tags[index], batch, positions[index]);
+      }
+    }
+  }
+
   /** Adds removed deliveries again, each at the place of its tag. */
   public void restore(List<Transaction.HeldAck> removed) {
     if (removed.isEmpty()) {

@@ -8,7 +8,6 @@ import io.quorate.raftqueue.api.message.MessageSize;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
 /**
@@ -57,8 +56,8 @@ public final class OutputMemory {
     this.watch = new StallWatch(account, socket, patienceMs, this::look);
   }
 
-  /** As {@link EventQueue#listener}, and counts the deliveries on their way between the threads. */
-  public DeliveryListener listener(Consumer<List<Delivery>> onDeliveries, Runnable onQueueDeleted) {
+  /** Calls a listener on the connection's thread, and counts the deliveries on their way there. */
+  public DeliveryListener listener(DeliveryListener onThread) {
     return new DeliveryListener() {
       @Override
       public void onDeliveries(List<Delivery> deliveries) {
@@ -69,14 +68,24 @@ public final class OutputMemory {
               @Override
               protected void handle() {
                 onArrived(bytes);
-                onDeliveries.accept(deliveries);
+                onThread.onDeliveries(deliveries);
               }
             });
       }
 
       @Override
       public void onQueueDeleted() {
-        events.post(onQueueDeleted);
+        events.post(onThread::onQueueDeleted);
+      }
+
+      @Override
+      public void onTimedOut(long timeoutMs) {
+        events.post(() -> onThread.onTimedOut(timeoutMs));
+      }
+
+      @Override
+      public void onSlotRequest(int asked, int returned, boolean hasBacklog) {
+        events.post(() -> onThread.onSlotRequest(asked, returned, hasBacklog));
       }
     };
   }

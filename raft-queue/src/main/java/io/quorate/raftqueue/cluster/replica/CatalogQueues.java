@@ -8,12 +8,15 @@ import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.api.memory.VhostBytes;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.queue.leader.context.MoveContext;
 import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -108,6 +111,14 @@ public final class CatalogQueues implements QueueDefinitions {
   public List<QueueDefinition> queuesNamed(
       int shard, NameRange range, @Nullable String afterName, int max) {
     return catalog.queuesNamed(shard, range, afterName, max);
+  }
+
+  @Override
+  public Set<Integer> nodesAboutToStop() {
+    return catalog.membership().nodes().values().stream()
+        .filter(node -> node.state().isAboutToStop())
+        .map(Membership.Node::id)
+        .collect(Collectors.toSet());
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.queue.leader;
 
 import io.quorate.link.v1.Credit;
 import io.quorate.link.v1.ShardCost;
+import io.quorate.link.v1.SlotGrant;
 import io.quorate.link.v1.ToShard;
 import io.quorate.link.v1.Work;
 import io.quorate.log.v1.Hold;
@@ -133,7 +134,16 @@ public final class ShardLeader implements ApplyListener {
       if (consumer != null) {
         QueueLeader queue = queues.get(consumer.queueId());
         queue.consumers().addCredit(consumer, credit.getCredits());
+        queue.consumers().sharePrefetch(consumer, credit.getSharedPrefetch());
         consumer.inFlightBytes -= credit.getBytes();
+        queue.touch();
+      }
+    }
+    for (SlotGrant grant : work.getSlotGrantsList()) {
+      Consumer consumer = frontend.consumers().get(grant.getConsumer());
+      if (consumer != null) {
+        QueueLeader queue = queues.get(consumer.queueId());
+        queue.consumers().onGrant(consumer, grant, context.nanoTime());
         queue.touch();
       }
     }
@@ -182,6 +192,7 @@ public final class ShardLeader implements ApplyListener {
   /** This node's catalog has changed: operations on new queues continue. */
   public void catalogChanged() {
     applySettings();
+    frontends.followDrains();
     decideBlocked();
   }
 

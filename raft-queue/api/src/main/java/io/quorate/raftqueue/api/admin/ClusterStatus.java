@@ -100,9 +100,7 @@ public interface ClusterStatus {
     return nodes().stream()
         .filter(node -> node.id() == nodeId())
         .map(Node::state)
-        .anyMatch(
-            Set.of(Membership.State.DRAINING, Membership.State.LEAVING, Membership.State.REPLACING)
-                ::contains);
+        .anyMatch(Membership.State::isAboutToStop);
   }
 
   /**

@@ -54,7 +54,12 @@ public record Membership(
     /** As {@link #DRAINING}, until a new server takes its place. From level 4 on. */
     REPLACING,
     /** A new server has its number, and leads nothing until it has the data. From level 4 on. */
-    FILLING
+    FILLING;
+
+    /** Whether the node should get no new clients, and its consumers no new messages. */
+    public boolean isAboutToStop() {
+      return this == DRAINING || this == LEAVING || this == REPLACING;
+    }
   }
 
   /**

@@ -11,4 +11,14 @@ public interface DeliveryListener {
 
   /** The queue is deleted, or another consumer has exclusive access: no delivery will come. */
   void onQueueDeleted();
+
+  /** The consumer has kept a message for too long. It has ended, and its messages are requeued. */
+  default void onTimedOut(long timeoutMs) {
+    onQueueDeleted();
+  }
+
+  /**
+   * For {@link SharedPrefetch.Share#onRequest}; only after {@link ConsumerHandle#sharePrefetch}.
+   */
+  default void onSlotRequest(int asked, int returned, boolean hasBacklog) {}
 }

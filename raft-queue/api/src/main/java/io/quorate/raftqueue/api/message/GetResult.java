@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.api.message;
 
 import io.quorate.message.v1.Delivery;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,8 +10,11 @@ import org.jspecify.annotations.Nullable;
  * @param delivery null if the queue had no ready message
  * @param consumer to be named when the message is acked or requeued
  * @param remaining ready messages after this one
+ * @param timeout completes with the consumer timeout in milliseconds if the message stays
+ *     unacknowledged for longer, and is requeued; otherwise never
  */
-public record GetResult(@Nullable Delivery delivery, long consumer, long remaining) {
+public record GetResult(
+    @Nullable Delivery delivery, long consumer, long remaining, CompletableFuture<Long> timeout) {
   /** The bytes of the body and the properties. */
   public long payload() {
     return delivery == null ? 0 : MessageSize.payload(delivery.getMessage());

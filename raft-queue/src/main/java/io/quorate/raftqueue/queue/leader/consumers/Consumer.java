@@ -27,6 +27,15 @@ public final class Consumer {
 
   public boolean cancelled;
 
+  /** Null unless it shares its prefetch. */
+  @Nullable Slots slots;
+
+  /** Whether it has ever had credit or a message. One that only exists takes no work over. */
+  boolean isWorking;
+
+  /** Whether it gets no messages, because its node is drained and another node has a consumer. */
+  boolean yields;
+
   /** Orders the {@link QueueConsumers} of one priority. */
   long rank;
 
@@ -40,6 +49,7 @@ public final class Consumer {
     this.credit = state.getCredit();
     this.inFlightBytes = state.getInFlightBytes();
     this.cancelled = state.getCancelled();
+    this.isWorking = credit > 0 || state.getUnackedCount() > 0;
   }
 
   public FrontendSession frontend() {
@@ -64,6 +74,11 @@ public final class Consumer {
 
   long priority() {
     return state.getPriority();
+  }
+
+  /** As it was when the consumer came to this leader. */
+  int sharedPrefetch() {
+    return state.getSharedPrefetch();
   }
 
   /** How long it may keep a message; 0 leaves that to the queue. */
@@ -96,24 +111,34 @@ public final class Consumer {
 
   public boolean canReceive() {
     return wantsMore()
+        && (slots == null || slots.allowMore(credit))
         && frontend.unackedLimit.allowsMoreFor(this)
         && frontend.hasRoomFor(queueId(), isCaughtUp());
   }
 
-  private boolean wantsMore() {
-    return isActive() && credit > 0 && inFlightBytes < windowBytes && frontend.connected;
+  boolean wantsMore() {
+    return isActive() && credit > 0 && inFlightBytes < windowBytes && frontend.connected && !yields;
+  }
+
+  /** Its credit, within what this leader knows of a prefetch that it shares. */
+  private long creditWithinSlots() {
+    return slots == null ? credit : Math.min(credit, slots.isFull ? slots.free : slots.size);
   }
 
   /** Its credit, if a shortage of the broker may keep it from being used; otherwise 0. */
   public long heldCredit() {
     return wantsMore() && (frontend.room.isShort() || !frontend.unackedLimit.allowsMoreFor(this))
-        ? credit
+        ? creditWithinSlots()
         : 0;
   }
 
   /** The credit that it uses now, or when a shortage of the broker ends. */
   public long usableCredit() {
-    return canReceive() ? credit : heldCredit();
+    return canReceive() || awaitsSlots() ? creditWithinSlots() : heldCredit();
+  }
+
+  private boolean awaitsSlots() {
+    return slots != null && slots.promised > 0;
   }
 
   /** Whether it gets a small message whatever the memory of its node. */

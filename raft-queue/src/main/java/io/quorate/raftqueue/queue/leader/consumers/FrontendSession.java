@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue.leader.consumers;
 
 import io.quorate.link.v1.Attached;
+import io.quorate.link.v1.ConsumerTimedOut;
 import io.quorate.link.v1.Deliveries;
 import io.quorate.link.v1.Empty;
 import io.quorate.link.v1.FromShard;
@@ -9,6 +10,7 @@ import io.quorate.link.v1.MemoryGrant;
 import io.quorate.link.v1.Refusal;
 import io.quorate.link.v1.Reply;
 import io.quorate.link.v1.Request;
+import io.quorate.link.v1.SlotRequest;
 import io.quorate.link.v1.Turn;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.RequestId;
@@ -81,6 +83,9 @@ public final class FrontendSession {
   public long proposedBefore;
 
   public boolean connected = true;
+
+  /** Whether its node is about to stop, so that its consumers should get no new messages. */
+  public boolean isDrained;
 
   public final DeliveryRoom room = new DeliveryRoom(bytes -> out().setWantedBytes(bytes));
   private final Map<Long, Deliveries.Builder> deliveries = new LinkedHashMap<>();
@@ -312,6 +317,15 @@ public final class FrontendSession {
 
   public void tell(Turn.Builder turn) {
     out().addTurns(turn);
+  }
+
+  void tell(SlotRequest.Builder request) {
+    out().addSlotRequests(request);
+  }
+
+  /** Gives the reason for {@link #consumerEnded}, or names the messages that gets have lost. */
+  public void tell(ConsumerTimedOut.Builder notice) {
+    out().addTimeouts(notice);
   }
 
   public void leadershipEnded() {

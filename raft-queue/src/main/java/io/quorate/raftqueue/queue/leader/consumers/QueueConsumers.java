@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.leader.consumers;
 
+import io.quorate.link.v1.SlotGrant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -32,10 +33,58 @@ public final class QueueConsumers {
 
   private long ranks;
 
+  /** Null until a consumer shares its prefetch. */
+  private @Nullable QueueSlots slots;
+
+  private boolean anyYields;
+
   public void add(Consumer consumer) {
     insert(consumer, ++ranks);
     hadExclusive |= consumer.isExclusive();
     mayHaveCredit |= consumer.credit > 0;
+    sharePrefetch(consumer, consumer.sharedPrefetch());
+  }
+
+  /** Lets each delivery to a consumer need a slot, unless the size is 0. */
+  public void sharePrefetch(Consumer consumer, int size) {
+    if (size == 0 || !consumer.isActive()) {
+      return;
+    }
+    Slots own = consumer.slots;
+    if (own == null) {
+      own = new Slots();
+      consumer.slots = own;
+      slots = slots == null ? new QueueSlots() : slots;
+      slots.add(consumer, own);
+    }
+    own.size = size;
+  }
+
+  public void onGrant(Consumer consumer, SlotGrant grant, long nowNanos) {
+    if (slots != null) {
+      slots.onGrant(consumer, grant, nowNanos);
+    }
+  }
+
+  /** Null if no consumer has shared its prefetch. */
+  public @Nullable QueueSlots slots() {
+    return slots;
+  }
+
+  /**
+   * Lets the consumers of drained nodes yield while another node has one, even a busy one.
+   *
+   * @param anyNodeDrained false spares the search
+   */
+  public void followDrains(boolean anyNodeDrained) {
+    if (!anyNodeDrained && !anyYields) {
+      return;
+    }
+    anyYields =
+        anyNodeDrained
+            && consumers.stream()
+                .anyMatch(one -> one.isActive() && one.isWorking && !one.frontend().isDrained);
+    consumers.forEach(one -> one.yields = anyYields && one.frontend().isDrained);
   }
 
   private void insert(Consumer consumer, long rank) {
@@ -51,8 +100,9 @@ public final class QueueConsumers {
 
   /** Before the others of its priority. */
   public void putFirst(Consumer consumer) {
-    if (indexOf(consumer) >= 0) {
-      remove(consumer);
+    int index = indexOf(consumer);
+    if (index >= 0) {
+      consumers.remove(index);
       ranks++;
       insert(consumer, -ranks);
     }
@@ -63,11 +113,23 @@ public final class QueueConsumers {
     if (index >= 0) {
       consumers.remove(index);
     }
+    if (slots != null) {
+      slots.remove(consumer);
+    }
   }
 
   public void addCredit(Consumer consumer, long credit) {
     consumer.credit += credit;
+    consumer.isWorking |= credit > 0;
     mayHaveCredit = true;
+  }
+
+  /** A delivery uses the consumer's credit, and its slot if it needs one. */
+  public void onDelivered(Consumer consumer) {
+    consumer.credit--;
+    if (slots != null) {
+      slots.onDelivered(consumer);
+    }
   }
 
   /** A new set, which the caller may change. */
@@ -175,7 +237,7 @@ public final class QueueConsumers {
   public @Nullable Consumer active() {
     Consumer first = null;
     for (Consumer consumer : consumers) {
-      if (consumer.isActive()) {
+      if (consumer.isActive() && !consumer.yields) {
         first = first == null ? consumer : first;
         if (consumer.unacked > 0) {
           return consumer == first || consumer.priority() == first.priority() ? consumer : null;
@@ -200,6 +262,10 @@ public final class QueueConsumers {
    * turn among equals. Null if none can.
    */
   public @Nullable Consumer next() {
+    Consumer holder = slots == null ? null : slots.firstHolder();
+    if (holder != null) {
+      return holder;
+    }
     Consumer next = null;
     int count = consumers.size();
     int nextIndex = 0;
@@ -222,6 +288,8 @@ public final class QueueConsumers {
 
   /** The message for the result of {@link #next} has to wait, which must not cost it its turn. */
   public void keepTurn(Consumer consumer) {
-    turn = Math.max(0, indexOf(consumer));
+    if (slots == null || !slots.isHolder(consumer)) {
+      turn = Math.max(0, indexOf(consumer));
+    }
   }
 }

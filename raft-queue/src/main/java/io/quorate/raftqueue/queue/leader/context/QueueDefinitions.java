@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.memory.VhostBytes;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** What a leader asks of its node's copy of the catalog. Thread-safe. */
@@ -101,6 +102,11 @@ public interface QueueDefinitions {
    */
   default void auditRemoval(
       long queueId, @Nullable QueueDefinition former, @Nullable Disposal disposal, long messages) {}
+
+  /** The nodes that are drained, leave or are to be replaced. */
+  default Set<Integer> nodesAboutToStop() {
+    return Set.of();
+  }
 
   /** Null where queues do not move. */
   default @Nullable MoveContext moves() {

@@ -89,6 +89,13 @@ public final class DeliveryRate implements Dispatch {
   }
 
   @Override
+  public long deliverable(QueueContext queue) {
+    long interval = queue.settings().deliveryIntervalNanos();
+    long savedNanos = Math.min(SLACK_NANOS, -nanosToNextToken(queue.nanoTime()));
+    return Math.min(limited.deliverable(queue), 1 + Math.max(0, savedNanos) / interval);
+  }
+
+  @Override
   public boolean isByGroup() {
     return limited.isByGroup();
   }

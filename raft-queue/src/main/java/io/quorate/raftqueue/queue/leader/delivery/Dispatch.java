@@ -27,6 +27,11 @@ public interface Dispatch {
   /** The consumer that receives the next message; null if none can. */
   @Nullable Consumer choose(QueueContext queue, QueueMessages messages, long position);
 
+  /** How many ready messages can leave now at most, whatever the consumers can take. */
+  default long deliverable(QueueContext queue) {
+    return queue.messages().readyCount();
+  }
+
   default void onDelivered(QueueContext queue) {}
 
   /** Whether a delivery binds the group of its message to the consumer. */

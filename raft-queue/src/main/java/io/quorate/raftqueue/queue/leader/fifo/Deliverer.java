@@ -14,6 +14,7 @@ import io.quorate.raftqueue.queue.leader.consumers.Consumer;
 import io.quorate.raftqueue.queue.leader.consumers.DeliveryRoom;
 import io.quorate.raftqueue.queue.leader.consumers.FrontendSession;
 import io.quorate.raftqueue.queue.leader.consumers.PendingGet;
+import io.quorate.raftqueue.queue.leader.consumers.QueueSlots;
 import io.quorate.raftqueue.queue.leader.consumers.Unacked;
 import io.quorate.raftqueue.queue.leader.delivery.Dispatch;
 import io.quorate.raftqueue.queue.leader.messages.MessageGroups;
@@ -63,6 +64,7 @@ public final class Deliverer {
   private boolean metShortage;
 
   private boolean areGetsWatched;
+  private boolean areSlotsWatched;
   private int steps;
 
   Deliverer(FifoLeader queue) {
@@ -78,7 +80,7 @@ public final class Deliverer {
    * Whether a ready message follows soon: from its page, or after a round trip for room or drops.
    */
   boolean isLoading() {
-    return loading || awaitsGrant() || queue.states.hasTooManyLeaving();
+    return loading || awaitsGrant() || awaitsSlots() || queue.states.hasTooManyLeaving();
   }
 
   private boolean awaitsGrant() {
@@ -151,15 +153,16 @@ public final class Deliverer {
    */
   boolean deliverReady(QueueState state, int maxSteps, Turn turn) {
     boolean isAwaited = deliverWhilePossible(state, maxSteps, turn);
+    endTurnOfSlots(isAwaited && !metShortage);
     if (claims.isEmpty()) {
-      return isAwaited;
+      return isAwaited || awaitsSlots();
     }
     if (!isAwaited) {
       // An unpaid claim may be the only reason why no client can receive.
       endClaims(claim -> claim.isPaid() || !hasClients());
     }
     watchGets();
-    return (isAwaited && !metShortage) || awaitsGrant();
+    return (isAwaited && !metShortage) || awaitsGrant() || awaitsSlots();
   }
 
   private boolean deliverWhilePossible(QueueState state, int maxSteps, Turn turn) {
@@ -167,6 +170,7 @@ public final class Deliverer {
     metShortage = false;
     Dispatch dispatch = queue.dispatch();
     QueueMessages messages = state.messages();
+    QueueSlots slots = queue.consumers().slots();
     while (dispatch.anyCanReceive(queue) || firstGet() != null) {
       long position = dispatch.first(queue, messages);
       if (position == MessageGroups.PAUSED) {
@@ -192,6 +196,22 @@ public final class Deliverer {
         queue.rules.drop(messages, List.of(position), unfit, turn);
         queue.progress++;
         continue;
+      }
+      if (slots != null) {
+        Consumer next =
+            dispatch.anyCanReceive(queue) ? dispatch.choose(queue, messages, position) : null;
+        boolean areAllPromised =
+            slots.promised() >= dispatch.deliverable(queue)
+                && (next == null || !slots.isHolder(next));
+        if (next != null && !areAllPromised && slots.promise(next, queue.context.nanoTime())) {
+          continue;
+        }
+        if (next != null) {
+          queue.consumers().keepTurn(next);
+        }
+        if (areAllPromised) {
+          return false;
+        }
       }
       QueuedMessage message = messages.get(position);
       if (message == null) {
@@ -243,7 +263,7 @@ public final class Deliverer {
         queue.consumers().keepTurn(consumer);
         return false;
       }
-      consumer.credit--;
+      queue.consumers().onDelivered(consumer);
       consumer.inFlightBytes += MessageSize.payload(message.message());
     } else {
       if (!mayDeliver(state, position, get.autoAck(), turn)
@@ -312,6 +332,42 @@ public final class Deliverer {
       consumer.frontend().deliver(consumer, delivery);
     } else {
       get.frontend().deliver(get.requestId(), delivery, queue.readyCount());
+    }
+  }
+
+  // ---- slots of shared prefetches
+
+  private boolean awaitsSlots() {
+    QueueSlots slots = queue.consumers().slots();
+    return slots != null && slots.promised() > 0;
+  }
+
+  /** Whether a request has to wait for the answer of a node that may take ready messages. */
+  boolean delaysRequests() {
+    QueueSlots slots = queue.consumers().slots();
+    return slots != null && slots.delaysRequests(queue.context.nanoTime());
+  }
+
+  private void endTurnOfSlots(boolean isAboutToDeliver) {
+    QueueSlots slots = queue.consumers().slots();
+    if (slots != null) {
+      slots.endTurn(isAboutToDeliver, queue.states.readyCount(), queue.context.nanoTime());
+      watchSlots();
+    }
+  }
+
+  /** Needs no turn, because a queue that is halted or lacks its lease must not keep slots. */
+  void watchSlots() {
+    QueueSlots slots = queue.consumers().slots();
+    if (slots != null && !areSlotsWatched && slots.areBusy()) {
+      areSlotsWatched = true;
+      queue.schedule(
+          () -> {
+            areSlotsWatched = false;
+            slots.endOverdue(queue.context.nanoTime());
+            queue.touch();
+          },
+          QueueSlots.PATIENCE_MS);
     }
   }
 

@@ -146,6 +146,7 @@ public final class FifoLeader extends ScheduledQueue
   @Override
   public void onTouched() {
     shared.stuck().watch(this);
+    deliverer.watchSlots();
   }
 
   @Override
@@ -378,7 +379,10 @@ public final class FifoLeader extends ScheduledQueue
     boolean waitsForLease = touched && context.isWaking() && anyCanReceive();
     // A request must not see messages that are gone after one round trip.
     boolean waitsForCatalog = awaitsCatalog() && !leaders.catalog.isOverdue();
-    return !waitsForCatalog && !waitsForLease && !deliverer.waitsForWatermark();
+    return !waitsForCatalog
+        && !waitsForLease
+        && !deliverer.waitsForWatermark()
+        && !deliverer.delaysRequests();
   }
 
   @Override
@@ -399,6 +403,7 @@ public final class FifoLeader extends ScheduledQueue
     if (!hasSettings()) {
       return 0;
     }
+    consumers.followDrains(leaders.anyNodeDrained);
     Turn turn = beginTurn();
     int released = rules.releaseDelayed(state, maxSteps, turn);
     progress += released;

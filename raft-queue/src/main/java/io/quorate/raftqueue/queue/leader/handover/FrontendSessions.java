@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -144,6 +145,7 @@ public final class FrontendSessions {
       fresh.follow(earlier);
     }
     handOver(fresh, attach.getConsumersList());
+    followDrains();
     if (before != null) {
       before.room.close();
       removeConsumers(before);
@@ -182,6 +184,19 @@ public final class FrontendSessions {
           .handOver(new Consumer(session, consumer), consumer);
     } else {
       session.consumerEnded(consumer.getId());
+    }
+  }
+
+  /** Notes which nodes are drained, and lets the queues with consumers there choose again. */
+  public void followDrains() {
+    Set<Integer> drained = context.definitions().nodesAboutToStop();
+    queues.anyNodeDrained = !drained.isEmpty();
+    for (FrontendSession session : sessions.values()) {
+      boolean isDrained = drained.contains(session.node());
+      if (session.isDrained != isDrained) {
+        session.isDrained = isDrained;
+        queuesOf(session).forEach(QueueLeader::touch);
+      }
     }
   }
 

@@ -80,6 +80,9 @@ public final class QueueLeaders extends Scheduler {
    */
   public boolean isWakingQueues = true;
 
+  /** Whether any attached node is about to stop. */
+  public boolean anyNodeDrained;
+
   private boolean catalogRefreshed;
   private boolean delivering;
 

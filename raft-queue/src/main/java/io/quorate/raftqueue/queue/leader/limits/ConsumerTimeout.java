@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.leader.limits;
 
+import io.quorate.link.v1.ConsumerTimedOut;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
@@ -8,8 +9,10 @@ import io.quorate.raftqueue.queue.leader.context.Timer;
 import io.quorate.raftqueue.queue.leader.turns.QueueContext;
 import io.quorate.raftqueue.queue.leader.turns.Turn;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -92,29 +95,39 @@ public final class ConsumerTimeout {
     queue.consumers().allActive().forEach(this::watch);
     Set<Consumer> overdue = new LinkedHashSet<>();
     List<Long> gotten = new ArrayList<>(); // the gets of a node are one consumer
+    Map<Consumer, ConsumerTimedOut.Builder> notices = new LinkedHashMap<>();
     queue
         .messages()
         .forEachUnacked(
             (position, message) -> {
               watch(message.consumer());
               long own = message.consumer().timeoutMs();
-              long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(findTimeoutMs(settings, own));
-              if (message.autoAcked() == null && now - message.sinceNanos() > timeoutNanos) {
+              long timeoutMs = findTimeoutMs(settings, own);
+              if (message.autoAcked() == null
+                  && now - message.sinceNanos() > TimeUnit.MILLISECONDS.toNanos(timeoutMs)) {
+                ConsumerTimedOut.Builder notice =
+                    notices.computeIfAbsent(message.consumer(), one -> notice(one, timeoutMs));
                 if (message.consumer().isForGets()) {
+                  notice.addPositions(position);
                   gotten.add(position);
                 } else {
                   overdue.add(message.consumer());
                 }
               }
             });
-    if (!overdue.isEmpty() || !gotten.isEmpty()) {
+    if (!notices.isEmpty()) {
       if (!turn.requireLease()) { // a requeue counts against the delivery limit
         awaitsLease = true;
         return;
       }
+      notices.forEach((consumer, notice) -> consumer.frontend().tell(notice));
       end.accept(overdue, gotten);
     }
     scheduledForMs = QueueSettings.UNLIMITED;
     schedule(turn);
+  }
+
+  private static ConsumerTimedOut.Builder notice(Consumer consumer, long timeoutMs) {
+    return ConsumerTimedOut.newBuilder().setConsumer(consumer.id()).setTimeoutMs(timeoutMs);
   }
 }
