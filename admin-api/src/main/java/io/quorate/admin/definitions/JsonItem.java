@@ -192,7 +192,7 @@ public record JsonItem(JsonObject json) {
     }
   }
 
-  private static IllegalArgumentException invalid(String key, String expected, JsonElement value) {
+  static IllegalArgumentException invalid(String key, String expected, JsonElement value) {
     return new IllegalArgumentException(
         "invalid '%s': expected %s, got %s".formatted(key, expected, shortened(value)));
   }

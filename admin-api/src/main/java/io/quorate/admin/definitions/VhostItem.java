@@ -1,9 +1,13 @@
 package io.quorate.admin.definitions;
 
+import com.google.gson.JsonPrimitive;
+import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 
 /** A virtual host as RabbitMQ's JSON has it, in a file or in a request. */
 public record VhostItem(JsonItem item) {
+
+  static final String RETRY_COUNTS = "retry_counts";
 
   /** What the item does not name stays as it is. */
   public VhostDefinition applyTo(VhostDefinition old) {
@@ -27,6 +31,16 @@ public record VhostItem(JsonItem item) {
             DefinitionsReader.PROTECTED,
             metadata.flag(DefinitionsReader.PROTECTED, old.isProtected())),
         old.id(),
-        old.isTracing());
+        old.isTracing(),
+        retryCounts(old));
+  }
+
+  private RetryCounts retryCounts(VhostDefinition old) {
+    String label = item.text(RETRY_COUNTS, old.retryCounts().label());
+    RetryCounts rule = RetryCounts.find(label);
+    if (rule == null) {
+      throw JsonItem.invalid(RETRY_COUNTS, RetryCounts.EXPECTED, new JsonPrimitive(label));
+    }
+    return rule;
   }
 }

@@ -31,6 +31,7 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.pattern.NamePattern;
@@ -289,6 +290,7 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
         .setDescription(vhost.description())
         .addAllTags(vhost.tags())
         .setProtectedFromDeletion(vhost.isProtected())
+        .setRetryCounts(vhost.retryCounts().label())
         .setDefaultQueueType(Objects.requireNonNullElse(broker.defaultQueueType(vhost), ""))
         .build();
   }
@@ -325,7 +327,17 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
         old.revision(),
         request.hasProtectedFromDeletion() ? request.getProtectedFromDeletion() : old.isProtected(),
         old.id(),
-        old.isTracing());
+        old.isTracing(),
+        request.hasRetryCounts() ? retryCounts(request.getRetryCounts()) : old.retryCounts());
+  }
+
+  private static RetryCounts retryCounts(String label) {
+    RetryCounts rule = RetryCounts.find(label);
+    if (rule == null) {
+      throw Replies.invalid(
+          "invalid retry_counts: expected " + RetryCounts.EXPECTED + ", got '" + label + "'");
+    }
+    return rule;
   }
 
   @Override

@@ -25,6 +25,7 @@ import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.Remnant;
+import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.TransitQueue;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
@@ -95,6 +96,7 @@ final class CatalogState {
     lastQueueId = snapshot.lastQueueId();
     accessVersion = snapshot.accessVersion();
     membership = snapshot.membership();
+    policies = Policies.of(snapshot.policies());
     snapshot.vhosts().forEach(this::addVhost);
     for (ExchangeDefinition exchange : snapshot.exchanges()) {
       requireVhost(exchange.vhost())
@@ -111,7 +113,6 @@ final class CatalogState {
     snapshot.bindings().forEach(binding -> requireVhost(binding.vhost()).restore(binding));
     snapshot.users().forEach(user -> users.put(user.name(), user));
     incarnations.putAll(snapshot.incarnations());
-    policies = Policies.of(snapshot.policies());
     snapshot.parameters().forEach(parameters::restore);
     moves.restore(snapshot.moves());
     snapshot.tombstones().forEach(tombstones::add);
@@ -395,7 +396,7 @@ final class CatalogState {
       requireVhost(changed.name()).noteContents(true);
     } else {
       existing.setDefinition(changed);
-      indexQuota(changed);
+      index(changed);
     }
     onAccessChanged(true);
     return CommandResult.DONE;
@@ -405,10 +406,11 @@ final class CatalogState {
     vhosts.put(
         definition.name(),
         new Vhost(definition, membership.level(), changes, bytes -> memory += bytes));
-    indexQuota(definition);
+    index(definition);
   }
 
-  private void indexQuota(VhostDefinition vhost) {
+  private void index(VhostDefinition vhost) {
+    policies = policies.withRetryCounts(vhost.name(), vhost.retryCounts());
     if (vhost.limits().containsKey(VhostDefinition.MAX_BYTES)) {
       vhostsWithQuota.put(vhost.name(), vhost);
     } else {
@@ -428,6 +430,7 @@ final class CatalogState {
     vhost.noteContents(false);
     vhosts.remove(name);
     vhostsWithQuota.remove(name);
+    policies = policies.withRetryCounts(name, RetryCounts.ALL);
     memory -= vhost.memory();
     parameters.deleteVhost(name, changes);
     for (PolicyDefinition policy : policies.ofVhost(name)) {

@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.Catalog.Effect;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.ArrayList;
@@ -48,6 +49,13 @@ final class ChangeChecks {
       throw new RefusedException(
           RefusedException.Reason.PRECONDITION_FAILED,
           "tracing needs all nodes on this release: run 'quorate cluster upgrade'");
+    }
+    if (change instanceof CatalogChange.PutVhost c
+        && c.vhost().retryCounts() != RetryCounts.ALL
+        && state.membership().level() < Release.LEVEL_5) {
+      throw new RefusedException(
+          RefusedException.Reason.PRECONDITION_FAILED,
+          "retry-counts 'failures' needs all nodes on this release: run 'quorate cluster upgrade'");
     }
     CatalogChange complete =
         state.withQueueType(change, defaultQueueType); // the log has complete declarations

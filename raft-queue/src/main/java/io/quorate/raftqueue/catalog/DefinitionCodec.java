@@ -12,6 +12,7 @@ import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.cluster.Membership;
@@ -199,7 +200,8 @@ final class DefinitionCodec {
             .setId(vhost.id())
             .setRevision(vhost.revision())
             .setProtectedFromDeletion(vhost.isProtected())
-            .setTracing(vhost.isTracing());
+            .setTracing(vhost.isTracing())
+            .setCountsOnlyFailures(vhost.retryCounts() == RetryCounts.FAILURES);
     if (vhost.defaultQueueType() != null) {
       stored.setDefaultQueueType(vhost.defaultQueueType());
     }
@@ -216,7 +218,8 @@ final class DefinitionCodec {
         stored.getRevision(),
         stored.getProtectedFromDeletion(),
         stored.getId(),
-        stored.getTracing());
+        stored.getTracing(),
+        stored.getCountsOnlyFailures() ? RetryCounts.FAILURES : RetryCounts.ALL);
   }
 
   static StoredUser encode(UserDefinition user) {

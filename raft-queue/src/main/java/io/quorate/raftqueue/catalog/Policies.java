@@ -9,6 +9,7 @@ import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.QueueType;
+import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.catalog.PolicyIndex.Match;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import java.util.ArrayList;
@@ -24,8 +25,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The policies of all virtual hosts, and the settings of queues that follow from them. Immutable:
- * patterns are matched without a lock. A change of one policy takes logarithmic time.
+ * The policies and retry rules of all virtual hosts, and the settings of queues that follow from
+ * them. Immutable: patterns are matched without a lock. A change of one policy takes logarithmic
+ * time.
  */
 final class Policies {
 
@@ -69,19 +71,24 @@ final class Policies {
   private final SortedTree<String, KeyCount> keyCounts;
   private final long lastNumber;
 
+  /** By virtual host; one that counts all requeues has no entry. */
+  private final SortedTree<String, RetryCounts> retryCounts;
+
   private Policies(
       SortedTree<Key, Policy> byName,
       SortedTree<Policy, Policy> inOrder,
       PolicyIndex index,
       SortedTree<String, SharedPattern> patterns,
       SortedTree<String, KeyCount> keyCounts,
-      long lastNumber) {
+      long lastNumber,
+      SortedTree<String, RetryCounts> retryCounts) {
     this.byName = byName;
     this.inOrder = inOrder;
     this.index = index;
     this.patterns = patterns;
     this.keyCounts = keyCounts;
     this.lastNumber = lastNumber;
+    this.retryCounts = retryCounts;
   }
 
   /** Returns a new object also for no policies, so that leaders notice a restored catalog. */
@@ -93,7 +100,8 @@ final class Policies {
             PolicyIndex.EMPTY,
             new SortedTree<>(String::compareTo),
             new SortedTree<>(String::compareTo),
-            0);
+            0,
+            new SortedTree<>(String::compareTo));
     for (PolicyDefinition definition : definitions) {
       policies = policies.with(definition);
     }
@@ -142,6 +150,24 @@ final class Policies {
     return policy == null ? this : change(policy, false);
   }
 
+  /** Returns this object if the virtual host has that rule already. */
+  Policies withRetryCounts(String vhost, RetryCounts rule) {
+    return rule == retryCounts(vhost)
+        ? this
+        : new Policies(
+            byName,
+            inOrder,
+            index,
+            patterns,
+            keyCounts,
+            lastNumber,
+            retryCounts.with(vhost, rule == RetryCounts.ALL ? null : rule));
+  }
+
+  private RetryCounts retryCounts(String vhost) {
+    return Objects.requireNonNullElse(retryCounts.get(vhost), RetryCounts.ALL);
+  }
+
   /** The policies of a virtual host, in the order in which they are tried. */
   List<PolicyDefinition> ofVhost(String vhost) {
     List<Policy> own = new ArrayList<>();
@@ -169,7 +195,8 @@ final class Policies {
         patterns.with(
             definition.pattern(), users == 0 ? null : new SharedPattern(policy.pattern(), users)),
         counts,
-        Math.max(lastNumber, policy.number()));
+        Math.max(lastNumber, policy.number()),
+        retryCounts);
   }
 
   /** Passes the earlier and the present form of each policy whose definition differs. */
@@ -287,10 +314,16 @@ final class Policies {
   QueueSettings settings(QueueDefinition queue) {
     PolicyDefinition policy = find(queue, false);
     PolicyDefinition operator = find(queue, true);
-    if (policy == null && operator == null && !QueueArguments.anySetting(queue.arguments())) {
+    RetryCounts counts =
+        queue.has(QueueRole.Rule.HAS_POLICIES) ? retryCounts(queue.vhost()) : RetryCounts.ALL;
+    if (policy == null
+        && operator == null
+        && counts == RetryCounts.ALL
+        && !QueueArguments.anySetting(queue.arguments())) {
       return QueueSettings.NONE;
     }
-    return QueueSettings.of(queue.arguments(), keysFor(queue, policy), keysFor(queue, operator));
+    return QueueSettings.of(
+        queue.arguments(), keysFor(queue, policy), keysFor(queue, operator), counts);
   }
 
   /**

@@ -3,7 +3,6 @@ package io.quorate.raftqueue.queue;
 import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.CancelTransaction;
 import io.quorate.log.v1.CreateQueue;
-import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.EndHold;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Hold;
@@ -13,7 +12,6 @@ import io.quorate.log.v1.Producer;
 import io.quorate.log.v1.Run;
 import io.quorate.log.v1.Session;
 import io.quorate.log.v1.Transaction;
-import io.quorate.message.v1.Feedback;
 import io.quorate.raftqueue.queue.ShardState.Outcome;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 
@@ -247,14 +245,7 @@ final class EntryApplier {
       } else if (Holds.isWithdrawal(operation.getAck())) {
         messages.undoWithdrawal(operation.getAck());
       } else {
-        messages.applyRequeue(
-            DeliveredMessages.newBuilder()
-                .setQueueId(Holds.queueId(operation))
-                .addAllPositions(Holds.positions(operation))
-                .setFeedback(
-                    Feedback.newBuilder()
-                        .setIsUncounted(Holds.feedback(operation).getIsUncounted()))
-                .build());
+        messages.requeueHeld(operation, end.getIsOverdue());
       }
     }
   }

@@ -7,6 +7,7 @@ import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.EndTtl;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.ForgetKeys;
+import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.ParkLetters;
 import io.quorate.log.v1.Placement;
 import io.quorate.log.v1.Producer;
@@ -14,6 +15,7 @@ import io.quorate.log.v1.Purge;
 import io.quorate.log.v1.RequestId;
 import io.quorate.log.v1.UnfinishedCancellation;
 import io.quorate.message.v1.Feedback;
+import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.records.RecordKind;
 import io.quorate.raftqueue.queue.Ledger.Item;
@@ -418,6 +420,25 @@ final class MessageApplier {
     }
   }
 
+  /**
+   * Requeues the deliveries of a transaction that has not committed. A refused transaction is a
+   * failure of its client, and an overdue one has lost a node.
+   */
+  void requeueHeld(Operation held, boolean isOverdue) {
+    Feedback feedback = Feedback.getDefaultInstance();
+    if (Holds.feedback(held).getIsUncounted()) {
+      feedback = Broker.UNSENT;
+    } else if (state.level() >= Release.LEVEL_5) {
+      feedback = isOverdue ? Broker.FORGIVEN : Broker.FAILED;
+    }
+    applyRequeue(
+        DeliveredMessages.newBuilder()
+            .setQueueId(Holds.queueId(held))
+            .addAllPositions(Holds.positions(held))
+            .setFeedback(feedback)
+            .build());
+  }
+
   void applyShortenDelays(DeliveredMessages shorten) {
     QueueState queue = reachMessages(shorten.getQueueId());
     for (int i = 0; queue != null && i < shorten.getPositionsCount(); i++) {
@@ -453,7 +474,8 @@ final class MessageApplier {
 
   private void addFeedback(QueueState queue, long position, Feedback feedback) {
     if (state.keepsFeedback()) {
-      queue.addFeedback(position, feedback);
+      queue.addFeedback(
+          position, feedback, feedback.getIsInterrupted() && state.level() >= Release.LEVEL_5);
     }
   }
 

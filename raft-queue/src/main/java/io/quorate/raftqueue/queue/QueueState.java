@@ -315,16 +315,24 @@ public final class QueueState {
     cancellations.add(rest);
   }
 
-  void addFeedback(long position, Feedback feedback) {
-    if (feedback.getFailed()) {
-      messages.setValue(Column.FAILURES, position, messages.value(Column.FAILURES, position) + 1);
+  /**
+   * @param isInterrupted whether the delivery counts as an interruption, and so as no failure
+   */
+  void addFeedback(long position, Feedback feedback, boolean isInterrupted) {
+    if (isInterrupted || feedback.getFailed()) {
+      Column column = isInterrupted ? Column.INTERRUPTIONS : Column.FAILURES;
+      messages.setValue(column, position, messages.value(column, position) + 1);
     }
     annotations.add(position, feedback.getAnnotationsList());
   }
 
-  /** A message as it leaves the queue: with what consumers have said of it. */
+  /**
+   * A message as it leaves the queue: with what consumers have said of it. Its failures include the
+   * interruptions, because JMS learns only from them that a consumer may have seen the message.
+   */
   public Message withFeedback(long position, Message message) {
-    long failures = messages.value(Column.FAILURES, position);
+    long failures =
+        messages.value(Column.FAILURES, position) + messages.value(Column.INTERRUPTIONS, position);
     List<Annotation> added = annotations.of(position);
     return failures == 0 && added.isEmpty()
         ? message

@@ -20,6 +20,7 @@ import io.quorate.raftqueue.api.catalog.CatalogChange.UnbindExchange;
 import io.quorate.raftqueue.api.catalog.CatalogChange.UnbindQueue;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.rights.PasswordHash;
@@ -180,7 +181,8 @@ final class Commands {
                         revision,
                         isProtected,
                         0,
-                        isTracing)));
+                        isTracing,
+                        tags.isEmpty() ? RetryCounts.ALL : RetryCounts.FAILURES)));
   }
 
   private static Arbitrary<CatalogChange> users() {

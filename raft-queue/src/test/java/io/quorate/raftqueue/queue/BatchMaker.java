@@ -206,6 +206,7 @@ final class BatchMaker {
             .setFailed(numbers.size() % 2 == 0)
             .setDelayMs(numbers.size() % 3 * 50);
     feedback.setIsUncounted(!numbers.isEmpty() && numbers.get(0) % 2 == 0);
+    feedback.setIsInterrupted(!numbers.isEmpty() && numbers.get(0) % 3 == 0);
     for (long number : numbers) {
       if (number % 2 == 1) {
         feedback
@@ -324,7 +325,8 @@ final class BatchMaker {
               EndHold.newBuilder()
                   .setId(transactionId(position))
                   .setCommitted(positions.size() % 2 == 0)
-                  .setKeepsTargets(positions.size() % 4 == 2));
+                  .setKeepsTargets(positions.size() % 4 == 2)
+                  .setIsOverdue(positions.size() % 4 == 1));
       case CANCEL ->
           operation.setCancelTransaction(
               CancelTransaction.newBuilder()

@@ -66,6 +66,7 @@ final class ShardModel {
     boolean isWithoutAck;
     int returns;
     long failures;
+    long interruptions;
     long delayKey;
     boolean isReplaced;
     long retryFrom;
@@ -87,7 +88,8 @@ final class ShardModel {
 
     /** The bounds of queues and shards are out of reach here: see {@link AnnotationsTest}. */
     void add(Feedback feedback) {
-      failures += feedback.getFailed() ? 1 : 0;
+      failures += feedback.getFailed() && !feedback.getIsInterrupted() ? 1 : 0;
+      interruptions += feedback.getIsInterrupted() ? 1 : 0;
       for (Annotation annotation : feedback.getAnnotationsList()) {
         Map<String, Annotation> after = new LinkedHashMap<>(annotations);
         after.remove(annotation.getName());
@@ -304,7 +306,7 @@ final class ShardModel {
 
   private Feedback kept(Feedback feedback) {
     return level >= 2
-        ? feedback
+        ? feedback.toBuilder().setIsInterrupted(level >= 5 && feedback.getIsInterrupted()).build()
         : Feedback.newBuilder().setIsUncounted(feedback.getIsUncounted()).build();
   }
 
@@ -558,7 +560,13 @@ final class ShardModel {
               DeliveredMessages.newBuilder()
                   .setQueueId(Holds.queueId(held))
                   .addAllPositions(Holds.positions(held));
-          requeue.getFeedbackBuilder().setIsUncounted(Holds.feedback(held).getIsUncounted());
+          boolean isOfClient = level >= 5 && !Holds.feedback(held).getIsUncounted();
+          boolean isOverdue = isOfClient && operation.getEndHold().getIsOverdue();
+          requeue
+              .getFeedbackBuilder()
+              .setIsUncounted(isOverdue || Holds.feedback(held).getIsUncounted())
+              .setIsInterrupted(isOverdue)
+              .setFailed(isOfClient && !isOverdue);
           apply(
               operation.getEndHold().getCommitted()
                   ? held
@@ -902,7 +910,8 @@ final class ShardModel {
         message.delayKey,
         message.placement.getTtlFromMs(),
         message.retryFrom,
-        message.isReplaced ? 1L : 0L);
+        message.isReplaced ? 1L : 0L,
+        message.interruptions);
   }
 
   private static long digest(long queue, String producer, long epoch, Set<Long> numbers) {

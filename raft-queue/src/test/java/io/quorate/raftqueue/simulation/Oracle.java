@@ -387,8 +387,10 @@ final class Oracle implements ApplyListener, QueueListener {
       Message stored = Objects.requireNonNull(queue.messages().get(position)).message();
       int count = queue.messages().deliveryCount(position);
       int added = count - message.countAfter(message.requeues - 1);
-      // Only the leader's own requeue, after the loss of a node, may leave the count as it is.
-      boolean isRight = added == 1 || (added == 0 && !fromClient);
+      // Only the loss of a node leaves the count as it is: the leader requeues, or a hold is
+      // overdue.
+      boolean isOverdue = applied.getEndHold().getIsOverdue() && state.level() >= Release.LEVEL_5;
+      boolean isRight = added == (isOverdue ? 0 : 1) || (added == 0 && !fromClient);
       sim.check(isRight, message.tag(), "a requeue counts %d times", added);
       message.counts.add(count);
       message.requeued.add(queue.withFeedback(position, stored));

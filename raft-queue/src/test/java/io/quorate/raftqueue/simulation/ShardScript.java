@@ -17,6 +17,7 @@ import io.quorate.message.v1.MessageKeys;
 import io.quorate.raftqueue.api.catalog.KeyHeaders;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.message.Completion;
 import io.quorate.raftqueue.api.message.ConsumerHandle;
@@ -168,6 +169,13 @@ final class ShardScript {
         shard.changeDefinition(1);
         shard.useSettings(QueueSettings.of(shard.queueArguments, Map.of(), Map.of()));
       }
+      case "retry-counts" ->
+          shard.useSettings(
+              QueueSettings.of(
+                  Map.of(),
+                  policy(words.subList(1, words.size())),
+                  Map.of(),
+                  Objects.requireNonNull(RetryCounts.find(first))));
       case "last-value" ->
           shard.useSettings(QueueSettings.of(Map.of("x-last-value", true), Map.of(), Map.of()));
       case "dead-letters" -> shard.keepDeadLetters();

@@ -539,6 +539,7 @@ final class Simulation implements AutoCloseable {
         null,
         true,
         rules.deliveryLimit(),
+        rules.retryCounts(),
         rules.retryDelay(),
         rules.maxRetryDelay(),
         rules.singleActiveConsumer(),

@@ -158,8 +158,7 @@ public final class AckSender {
     } else {
       metrics.requeued(positions.length);
       if (isClosingAll.get()) {
-        Feedback.Builder marked = feedback == null ? Feedback.newBuilder() : feedback.toBuilder();
-        feedback = marked.setIsByNode(true).build();
+        feedback = byNode(feedback);
       }
     }
     inFlight++;
@@ -171,6 +170,18 @@ public final class AckSender {
     } else {
       broker.requeue(batch.queue(), batch.consumerId(), positions, new Answer());
     }
+  }
+
+  /**
+   * The node ends these deliveries, so they are no attempts of their client. A leader of release
+   * 0.4.0 takes the result for {@link Broker#UNSENT}, and does not count them either.
+   */
+  private static Feedback byNode(@Nullable Feedback said) {
+    Feedback.Builder marked = said == null ? Feedback.newBuilder() : said.toBuilder();
+    if (!marked.getIsUncounted()) {
+      marked.clearFailed().mergeFrom(Broker.FORGIVEN);
+    }
+    return marked.setIsByNode(true).build();
   }
 
   private final class Answer extends EventQueue.Event implements Completion {

@@ -20,7 +20,10 @@ public enum Column {
    * A hash that relates messages: of their group, or in a last-value queue of their routing key.
    */
   KEY,
-  /** How many deliveries from this queue have failed. From level 2 on. */
+  /**
+   * How many deliveries from this queue have failed. From level 2 on. Below level 5 it has the
+   * {@link #INTERRUPTIONS} too.
+   */
   FAILURES,
   /**
    * 1 for a letter to the queue's history: {@link #DEAD_LETTER} has no room for a fifth reason.
@@ -40,5 +43,10 @@ public enum Column {
    * 1 if a later value has replaced a message that was not ready. From level 3 on. From level 4 on,
    * -1 for a restored value, which is older than its position says.
    */
-  REPLACED
+  REPLACED,
+  /**
+   * How many deliveries from this queue the broker has ended, by a timeout or with the consumer's
+   * node. From level 5 on.
+   */
+  INTERRUPTIONS
 }

@@ -1,7 +1,6 @@
 package io.quorate.raftqueue.api.catalog;
 
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.EXPIRES_BY_POLICY;
-import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.FORGIVES_LOST_NODE;
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.GOES_TO_TRASH;
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.HAS_DEFAULT_TIMEOUT;
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.HAS_POLICIES;
@@ -30,9 +29,9 @@ public enum QueueRole {
   /** A client or an operator has declared it for the messages of applications. */
   ORDINARY(Rights.OWN, allBut()),
   /** It is the queue of an MQTT session. Policies are the way to limit its messages. */
-  MQTT_SESSION(Rights.OWN, allBut(HAS_DEFAULT_TIMEOUT, FORGIVES_LOST_NODE)),
+  MQTT_SESSION(Rights.OWN, allBut(HAS_DEFAULT_TIMEOUT)),
   /** It is the queue of a shared MQTT subscription. */
-  MQTT_SHARED(Rights.OWN, allBut(HAS_DEFAULT_TIMEOUT, FORGIVES_LOST_NODE)),
+  MQTT_SHARED(Rights.OWN, allBut(HAS_DEFAULT_TIMEOUT)),
   /** It has the retained MQTT messages of its virtual host. */
   RETAINED(Rights.MQTT_TOPICS, EnumSet.of(IS_COUNTED, MAY_BE_BOUND)),
   /** It has the will of an MQTT client, which it publishes as a dead letter. */
@@ -103,8 +102,8 @@ public enum QueueRole {
     /** The trash keeps its messages after a purge or a deletion. */
     GOES_TO_TRASH,
     /**
-     * A message keeps its delivery count when its consumer's node is lost. MQTT needs the count as
-     * the sign that a client had the message: only then does a will wait for its delay.
+     * A message keeps its delivery count when its consumer's node stops or is lost. A will needs
+     * the count, because only a counted requeue waits for the will's delay.
      */
     FORGIVES_LOST_NODE
   }

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param keepsDeadLetters whether a dead letter stays until a queue has taken it ({@code
  *     at-least-once}); otherwise one without a queue is dropped
  * @param deliveryLimit how often a message may be requeued
+ * @param retryCounts which requeues count towards that limit: the rule of its virtual host
  * @param retryDelay how long a requeued message waits, times its requeues; 0: not at all
  * @param maxRetryDelay how long it waits at most
  * @param singleActiveConsumer whether only one consumer at a time receives messages
@@ -46,6 +47,7 @@ public record QueueSettings(
     @Nullable String deadLetterRoutingKey,
     boolean keepsDeadLetters,
     long deliveryLimit,
+    RetryCounts retryCounts,
     long retryDelay,
     long maxRetryDelay,
     boolean singleActiveConsumer,
@@ -83,9 +85,18 @@ public record QueueSettings(
     REJECT_PUBLISH_DLX
   }
 
-  /** The settings of a queue with these arguments, and with these keys in its two policies. */
+  /** The settings of a queue in a virtual host that counts all requeues. */
   public static QueueSettings of(
       Map<String, Object> arguments, Map<String, Object> policy, Map<String, Object> operator) {
+    return of(arguments, policy, operator, RetryCounts.ALL);
+  }
+
+  /** The settings of a queue with these arguments, and with these keys in its two policies. */
+  public static QueueSettings of(
+      Map<String, Object> arguments,
+      Map<String, Object> policy,
+      Map<String, Object> operator,
+      RetryCounts retryCounts) {
     QueueType type = QueueType.of(arguments);
     Function<QueueArgument, @Nullable Object> value =
         row -> row.valueOf(type, arguments, policy, operator);
@@ -119,6 +130,7 @@ public record QueueSettings(
         value.apply(QueueArgument.DELIVERY_LIMIT) == null
             ? type.defaultDeliveryLimit()
             : limit.applyAsLong(QueueArgument.DELIVERY_LIMIT),
+        retryCounts,
         retries && !groups ? retryDelay : 0,
         limit.applyAsLong(QueueArgument.RETRY_MAX),
         single,

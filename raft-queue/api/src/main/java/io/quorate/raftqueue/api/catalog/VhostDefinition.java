@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param id tells it from a deleted one of the same name; 0 if it was created below level 3. The
  *     catalog assigns it
  * @param isTracing whether {@link #TRACE_EXCHANGE} gets copies of its messages; from level 4 on
+ * @param retryCounts {@link RetryCounts#FAILURES} from level 5 on
  */
 public record VhostDefinition(
     String name,
@@ -29,7 +30,8 @@ public record VhostDefinition(
     long revision,
     boolean isProtected,
     long id,
-    boolean isTracing) {
+    boolean isTracing,
+    RetryCounts retryCounts) {
 
   /** The internal topic exchange of RabbitMQ's firehose. */
   public static final String TRACE_EXCHANGE = "amq.rabbitmq.trace";
@@ -55,31 +57,100 @@ public record VhostDefinition(
       List<String> tags,
       @Nullable String defaultQueueType,
       long revision) {
-    this(name, limits, description, tags, defaultQueueType, revision, false, 0, false);
+    this(
+        name,
+        limits,
+        description,
+        tags,
+        defaultQueueType,
+        revision,
+        false,
+        0,
+        false,
+        RetryCounts.ALL);
   }
 
   public VhostDefinition withProtection(boolean other) {
     return new VhostDefinition(
-        name, limits, description, tags, defaultQueueType, revision, other, id, isTracing);
+        name,
+        limits,
+        description,
+        tags,
+        defaultQueueType,
+        revision,
+        other,
+        id,
+        isTracing,
+        retryCounts);
   }
 
   public VhostDefinition withTracing(boolean other) {
     return new VhostDefinition(
-        name, limits, description, tags, defaultQueueType, revision, isProtected, id, other);
+        name,
+        limits,
+        description,
+        tags,
+        defaultQueueType,
+        revision,
+        isProtected,
+        id,
+        other,
+        retryCounts);
+  }
+
+  public VhostDefinition withRetryCounts(RetryCounts other) {
+    return new VhostDefinition(
+        name,
+        limits,
+        description,
+        tags,
+        defaultQueueType,
+        revision,
+        isProtected,
+        id,
+        isTracing,
+        other);
   }
 
   public VhostDefinition withLimits(Map<String, Long> others) {
     return new VhostDefinition(
-        name, others, description, tags, defaultQueueType, revision, isProtected, id, isTracing);
+        name,
+        others,
+        description,
+        tags,
+        defaultQueueType,
+        revision,
+        isProtected,
+        id,
+        isTracing,
+        retryCounts);
   }
 
   public VhostDefinition withId(long other) {
     return new VhostDefinition(
-        name, limits, description, tags, defaultQueueType, revision, isProtected, other, isTracing);
+        name,
+        limits,
+        description,
+        tags,
+        defaultQueueType,
+        revision,
+        isProtected,
+        other,
+        isTracing,
+        retryCounts);
   }
 
   public VhostDefinition withRevision(long other) {
     return new VhostDefinition(
-        name, limits, description, tags, defaultQueueType, other, isProtected, id, isTracing);
+        name,
+        limits,
+        description,
+        tags,
+        defaultQueueType,
+        other,
+        isProtected,
+        id,
+        isTracing,
+        retryCounts);
   }
 }

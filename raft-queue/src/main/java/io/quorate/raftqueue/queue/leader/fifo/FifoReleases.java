@@ -25,8 +25,7 @@ import java.util.stream.Collectors;
 /** Decides the acks, rejections and requeues of one queue. */
 final class FifoReleases implements QueueLeader.Releases {
 
-  /** It counts as failed, from which JMS learns that a consumer may have seen the message. */
-  private static final Feedback FORGIVEN = Broker.UNSENT.toBuilder().setFailed(true).build();
+  private static final Feedback TIMED_OUT = Feedback.newBuilder().setIsInterrupted(true).build();
 
   private final FifoLeader queue;
 
@@ -63,14 +62,27 @@ final class FifoReleases implements QueueLeader.Releases {
 
   private Operation decideRequeue(Operation operation, List<Long> valid) {
     DeliveredMessages messages = operation.getRequeue();
+    if (isEndedByNode(messages.getFeedback())) {
+      Feedback feedback =
+          ofLostNode().toBuilder()
+              .addAllAnnotations(messages.getFeedback().getAnnotationsList())
+              .build();
+      return operation.toBuilder()
+          .setRequeue(requeueOf(messages.toBuilder(), valid, feedback))
+          .build();
+    }
     if (isUncounted(messages, valid)) {
       return operation.toBuilder().setRequeue(uncounted(messages, valid)).build();
     }
-    if (!messages.getFeedback().getIsByNode()) {
-      valid.forEach(queue.states.unacked()::onGivenBack);
-    }
+    valid.forEach(queue.states.unacked()::onGivenBack);
     List<Long> retries = queue.rules.delays.retryTimes(valid, messages.getFeedback().getDelayMs());
     return Operations.withPositions(operation, valid, retries);
+  }
+
+  /** Whether a node that closes all its connections returns messages that its clients had. */
+  private static boolean isEndedByNode(Feedback feedback) {
+    // A node of release 0.4.0 marks them in no other way than by is_by_node.
+    return feedback.getIsByNode() && (feedback.getIsInterrupted() || !feedback.getIsUncounted());
   }
 
   /** Whether these deliveries do not count against the delivery limit if their messages return. */
@@ -133,12 +145,22 @@ final class FifoReleases implements QueueLeader.Releases {
     requeue(positions, Broker.FAILED);
   }
 
-  /**
-   * Invariant: the loss of a node uses up no delivery limit. The node may never have got these
-   * messages, or it returns with them, and then their consumer's own requeue counts.
-   */
+  /** Their consumers have kept these messages for too long, which is a requeue and no failure. */
+  void requeueOverdue(List<Long> positions) {
+    requeue(positions, TIMED_OUT);
+  }
+
   void requeueOfLostNode(List<Long> positions) {
-    requeue(positions, queue.role().has(Rule.FORGIVES_LOST_NODE) ? FORGIVEN : Broker.FAILED);
+    requeue(positions, ofLostNode());
+  }
+
+  /**
+   * Invariant: neither the loss nor the stop of a node uses up a delivery limit. A lost node may
+   * never have got the messages, or it returns with them, and then their consumer's own requeue
+   * counts.
+   */
+  private Feedback ofLostNode() {
+    return queue.role().has(Rule.FORGIVES_LOST_NODE) ? Broker.FORGIVEN : Broker.FAILED;
   }
 
   private void requeue(List<Long> positions, Feedback ofClient) {
@@ -152,18 +174,22 @@ final class FifoReleases implements QueueLeader.Releases {
     for (int from = 0; from < positions.size(); from += MessageSize.MAX_POSITIONS) {
       int to = Math.min(positions.size(), from + MessageSize.MAX_POSITIONS);
       List<Long> some = positions.subList(from, to);
-      queue.context.append(
-          Operation.newBuilder()
-              .setRequeue(
-                  DeliveredMessages.newBuilder()
-                      .setQueueId(queue.id())
-                      .addAllPositions(some)
-                      .setFeedback(feedback)
-                      .addAllReadyAtMs(
-                          feedback.getIsUncounted()
-                              ? List.of()
-                              : queue.rules.delays.retryTimes(some, 0))));
+      DeliveredMessages.Builder messages = DeliveredMessages.newBuilder().setQueueId(queue.id());
+      queue.context.append(Operation.newBuilder().setRequeue(requeueOf(messages, some, feedback)));
     }
+  }
+
+  /** A requeue that no client has asked for. One that does not count begins no pause. */
+  private DeliveredMessages.Builder requeueOf(
+      DeliveredMessages.Builder messages, List<Long> positions, Feedback feedback) {
+    // Below level 5, the replicas know an interruption only as a failure.
+    boolean isFailedInLog = feedback.getFailed() || feedback.getIsInterrupted();
+    return messages
+        .clearPositions()
+        .addAllPositions(positions)
+        .setFeedback(feedback.toBuilder().setFailed(isFailedInLog))
+        .addAllReadyAtMs(
+            feedback.getIsUncounted() ? List.of() : queue.rules.delays.retryTimes(positions, 0));
   }
 
   @Override

@@ -15,6 +15,7 @@ import io.quorate.raftqueue.queue.leader.consumers.DeliveryRoom;
 import io.quorate.raftqueue.queue.leader.consumers.FrontendSession;
 import io.quorate.raftqueue.queue.leader.consumers.Unacked;
 import io.quorate.raftqueue.queue.leader.context.LeaderContext;
+import io.quorate.raftqueue.queue.leader.messages.Attempts;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.ArrayDeque;
@@ -173,6 +174,7 @@ public final class Peeks {
                   Delivery.newBuilder()
                       .setPosition(position)
                       .setDeliveryCount(deliveryCount)
+                      .setFreeRequeues(Attempts.freeRequeues(messages, position, queue.settings()))
                       .setAreFailuresCounted(deliveryCount > 0 && context.state().keepsFeedback())
                       .setRedelivered(queue.watermark.isRedelivered(position, deliveryCount)));
       Unacked delivered = queue.states.unacked().get(position);

@@ -21,6 +21,7 @@ import io.quorate.raftqueue.queue.leader.limits.KeyLimit;
 import io.quorate.raftqueue.queue.leader.limits.LastValues;
 import io.quorate.raftqueue.queue.leader.limits.LengthLimit;
 import io.quorate.raftqueue.queue.leader.limits.QueueLease;
+import io.quorate.raftqueue.queue.leader.messages.Attempts;
 import io.quorate.raftqueue.queue.leader.messages.ReadyMessages;
 import io.quorate.raftqueue.queue.leader.turns.Act;
 import io.quorate.raftqueue.queue.leader.turns.Turn;
@@ -272,7 +273,7 @@ public final class QueueRules {
 
   /** Why a message must not be delivered any more; null if it may be. */
   @Nullable Reason whyUnfit(QueueMessages messages, long position, Turn turn) {
-    return removalOf(messages, position, messages.deliveryCount(position), turn.settings());
+    return removalOf(messages, position, false, turn.settings());
   }
 
   /** Whether a message is unfit, or may be when it returns. Its drop may not be in the log yet. */
@@ -291,19 +292,24 @@ public final class QueueRules {
         && !queue.states.awaitsRetry(messages, position)) {
       return false;
     }
-    int deliveryCount = messages.deliveryCount(position) + (mayReturn ? 1 : 0);
     return (!mayReturn && queue.mayBeUnacked(position)) // nothing expires at its consumer
-        ? DeliveryLimit.isExceeded(deliveryCount, queue.settings())
-        : removalOf(messages, position, deliveryCount, queue.settings()) != null
+        ? DeliveryLimit.isExceeded(
+            Attempts.used(messages, position, queue.settings()), queue.settings())
+        : removalOf(messages, position, mayReturn, queue.settings()) != null
             // As if it had had its chance to be delivered, which may end in this burst.
             || expiry.isExpired(messages, position, 1, queue.settings());
   }
 
+  /**
+   * @param failsAgain whether to judge the message as if one more delivery had failed
+   */
   private @Nullable Reason removalOf(
-      QueueMessages messages, long position, int deliveryCount, QueueSettings settings) {
-    if (expiry.isExpired(messages, position, deliveryCount, settings)) {
+      QueueMessages messages, long position, boolean failsAgain, QueueSettings settings) {
+    int more = failsAgain ? 1 : 0;
+    if (expiry.isExpired(messages, position, messages.deliveryCount(position) + more, settings)) {
       return Reason.EXPIRED;
-    } else if (DeliveryLimit.isExceeded(deliveryCount, settings)) {
+    } else if (DeliveryLimit.isExceeded(
+        Attempts.used(messages, position, settings) + more, settings)) {
       return Reason.DELIVERY_LIMIT;
     }
     return settings.lastValue() && lastValues.isReplaced(messages, position)

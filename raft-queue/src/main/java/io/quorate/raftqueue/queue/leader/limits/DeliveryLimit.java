@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue.leader.limits;
 
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.queue.leader.messages.Attempts;
 import io.quorate.raftqueue.queue.leader.turns.QueueContext;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.ArrayList;
@@ -18,12 +19,13 @@ public final class DeliveryLimit {
     this.queue = queue;
   }
 
-  public static boolean isExceeded(int deliveryCount, QueueSettings settings) {
-    return deliveryCount > 0 && deliveryCount > settings.deliveryLimit();
+  /** Whether a message that has used up so many {@link Attempts} must leave. */
+  public static boolean isExceeded(int attempts, QueueSettings settings) {
+    return attempts > 0 && attempts > settings.deliveryLimit();
   }
 
   public void onReady(QueueMessages messages, long position) {
-    if (isExceeded(messages.deliveryCount(position), queue.settings())) {
+    if (isExceeded(Attempts.used(messages, position, queue.settings()), queue.settings())) {
       exhausted.add(position);
     }
   }
@@ -35,7 +37,7 @@ public final class DeliveryLimit {
   /** The limit may have changed since their requeue. */
   public List<Long> takeExceeded(QueueMessages messages, QueueSettings settings) {
     return queue.messages().takeReady(exhausted).stream()
-        .filter(position -> isExceeded(messages.deliveryCount(position), settings))
+        .filter(position -> isExceeded(Attempts.used(messages, position, settings), settings))
         .toList();
   }
 }

@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.leader.messages.Attempts;
 import io.quorate.raftqueue.queue.leader.messages.DueMessages;
 import io.quorate.raftqueue.queue.leader.messages.MessageView;
 import io.quorate.raftqueue.queue.leader.turns.QueueContext;
@@ -158,12 +159,13 @@ public final class Expiry {
     return expiresAt != Long.MAX_VALUE
         && (deliveryCount > 0 || (position < fresh && !released.contains(position)))
         && expiresAt <= queue.clusterTimeMs()
-        && !isOwed(deliveryCount);
+        && !isOwed(messages, position, deliveryCount);
   }
 
   /** Whether the consumer gets an expired message again. The settings of the queue go first. */
-  private boolean isOwed(int deliveryCount) {
-    QueueDefinition definition = deliveryCount > 0 ? queue.definition() : null;
+  private boolean isOwed(QueueMessages messages, long position, int deliveryCount) {
+    boolean wasSent = deliveryCount > 0 || Attempts.isAnyUnanswered(messages, position);
+    QueueDefinition definition = wasSent ? queue.definition() : null;
     return definition != null
         && queue.settings().messageTtl() == QueueSettings.UNLIMITED
         && queue.settings().deadLetterExchange() == null
@@ -211,7 +213,7 @@ public final class Expiry {
     LongPredicate canExpire =
         position ->
             (view.isReady(position) || (reachesRetries && view.awaitsRetry(messages, position)))
-                && !isOwed(messages.deliveryCount(position));
+                && !isOwed(messages, position, messages.deliveryCount(position));
     List<Long> ended = expiring.take(messages, now, canExpire, max);
     long firstAging = endedBelow();
     List<Long> aged =

@@ -208,15 +208,15 @@ public final class Transactions {
   }
 
   private void cancel(Hold hold) {
+    Operation.Builder end = Outbox.endHold(hold.getId(), false).toBuilder();
+    end.getEndHoldBuilder().setIsOverdue(true);
     context.send(
         hold.getHome(),
         Operation.newBuilder()
             .setCancelTransaction(
                 CancelTransaction.newBuilder()
                     .setId(hold.getId())
-                    .setOutgoing(
-                        Outbox.outgoing(
-                            hold.getHome(), context.shard(), Outbox.endHold(hold.getId(), false))))
+                    .setOutgoing(Outbox.outgoing(hold.getHome(), context.shard(), end.build())))
             .build(),
         cancelled -> {
           if (!cancelled) {
