@@ -382,9 +382,19 @@ public final class Amqp10Connection implements ClientEndpoint.Protocol, FrameRea
             context().settings().get(AmqpSettings.FRAME_MAX),
             channelMax(),
             heartbeatSeconds * 1_000L,
-            List.of("LINK_PAIR_V1_0", "ANONYMOUS-RELAY", "SHARED-SUBS"),
+            capabilities(),
             null,
             properties));
+  }
+
+  /** Without {@code DELAYED_DELIVERY}, JMS refuses a delay that this node might not keep. */
+  private List<String> capabilities() {
+    List<String> offered =
+        new ArrayList<>(List.of("LINK_PAIR_V1_0", "ANONYMOUS-RELAY", "SHARED-SUBS"));
+    if (context().settings().get(AmqpSettings.DELAY_EVERYWHERE).equals("true")) {
+      offered.add("DELAYED_DELIVERY");
+    }
+    return offered;
   }
 
   private String nodeName() {

@@ -8,6 +8,7 @@ import io.quorate.frontend.core.consuming.AckSender;
 import io.quorate.frontend.core.publishing.Transaction;
 import io.quorate.frontend.core.publishing.UnackedDeliveries;
 import io.quorate.frontend.message.AddedAnnotations;
+import io.quorate.frontend.message.DeliveryTime;
 import io.quorate.message.v1.Feedback;
 import io.quorate.raftqueue.api.Broker;
 import java.util.ArrayList;
@@ -104,6 +105,7 @@ final class DeliveryOutcomes {
   private static Feedback feedback(DeliveryState.Modified modified) {
     return Feedback.newBuilder()
         .setFailed(modified.deliveryFailed())
+        .setRetryAtMs(DeliveryTime.timeMs(modified.annotations()))
         .addAllAnnotations(AddedAnnotations.encode(modified.annotations()))
         .build();
   }

@@ -186,14 +186,13 @@ public final class Amqp10Message implements Publication {
   @Override
   public PublishOptions options() {
     Header values = header();
-    return PublishHeaders.options(
-        demands(),
-        values.ttl() == Performative.NONE ? QueueSettings.UNLIMITED : values.ttl(),
-        values.priority());
-  }
-
-  private Map<String, Object> demands() {
-    return annotations == NONE ? Map.of() : HeaderValues.present(BasicFormat.annotations(this));
+    long ttlMs = values.ttl() == Performative.NONE ? QueueSettings.UNLIMITED : values.ttl();
+    if (annotations == NONE) {
+      return PublishHeaders.options(Map.of(), ttlMs, values.priority());
+    }
+    Map<?, ?> all = annotations();
+    Map<String, Object> demands = HeaderValues.present(BasicFormat.toHeaders(all));
+    return DeliveryTime.addTo(PublishHeaders.options(demands, ttlMs, values.priority()), all);
   }
 
   @Override
@@ -218,7 +217,7 @@ public final class Amqp10Message implements Publication {
     if (options.number() != null) {
       PublishHeaders.HIDDEN.forEach(name -> visible.remove(new Symbol(name)));
     }
-    if (delayMs > 0) {
+    if (delayMs > 0 && !DeliveryTime.markServed(visible)) {
       visible.put(new Symbol(PublishHeaders.DELAY), -delayMs);
     }
     return sectionsWith(visible);

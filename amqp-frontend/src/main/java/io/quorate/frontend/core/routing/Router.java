@@ -155,8 +155,10 @@ public final class Router {
 
   public PublishOptions options(Publication message) {
     PublishOptions options = message.options();
-    if (options.delayMs() == 0 || !delaysEverywhere) {
+    if (options.delayMs() == 0) {
       options = options.withDelay(delayAtExchange(message));
+    } else if (!delaysEverywhere && !passesDelayingExchange(message)) {
+      options = options.withDelay(0);
     }
     Object cancelled = cancelledKey(message);
     if (cancelled != null) {
@@ -177,11 +179,12 @@ public final class Router {
   /** What a delaying exchange on the route of a message makes it wait. */
   private long delayAtExchange(Publication message) {
     long delayMs = DelayHeader.millis(message.headers().get(DelayHeader.NAME));
-    return delayMs > 0
-            && DelayHeader.passesDelayingExchange(
-                broker.catalog(), vhost, message.routingExchange(), message.routingKeys(), message)
-        ? delayMs
-        : 0;
+    return delayMs > 0 && passesDelayingExchange(message) ? delayMs : 0;
+  }
+
+  private boolean passesDelayingExchange(Publication message) {
+    return DelayHeader.passesDelayingExchange(
+        broker.catalog(), vhost, message.routingExchange(), message.routingKeys(), message);
   }
 
   /** Those of the queues of a message that still exist when its transaction is committed. */
