@@ -27,7 +27,7 @@ configuration:
 console:
   "": management ui web interface gui disable session timeout chart history
 dead-letters:
-  retries: retry count delay backoff requeue failed nack reject delivery limit max attempts redelivery
+  retries: retry count delay backoff exponential jitter multiplier requeue failed nack reject delivery limit max attempts redelivery
   dead-letters: dlx dlq dead letter exchange queue x-death cycle ttl retry
 deduplication:
   "": deduplicate dedup plugin idempotent

@@ -28,6 +28,7 @@ import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.catalog.QueueArguments;
 import io.quorate.raftqueue.catalog.routing.ExchangeType;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -154,6 +155,12 @@ class CompatibilityTest {
           entry("x-delayed-retry-type", List.of("disabled", "all", "failed", "returned"), NO_TEXTS),
           entry("x-delayed-retry-min", ONES, NO_LIMITS),
           entry("x-delayed-retry-max", ONES, NO_LIMITS),
+          entry(
+              "x-delayed-retry-multiplier",
+              List.of(1, 2L, 1.5, 1.5f, new BigDecimal("1.5"), "1.5"),
+              List.of(0, 0.99, 1_001, "twice", true)),
+          entry(
+              "x-delayed-retry-jitter", List.of(0, 1, 0.2, "0.2"), List.of(-0.1, 1.1, "20%", true)),
           entry("x-max-length", ONES, NO_LIMITS),
           entry("x-max-length-bytes", ONES, NO_LIMITS),
           entry("x-max-in-memory-length", ONES, NO_LIMITS),

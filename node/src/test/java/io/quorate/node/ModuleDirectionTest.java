@@ -294,6 +294,10 @@ class ModuleDirectionTest {
                       "QueueDeletion",
                       "TrashLabels",
                       "Maintenance",
+                      // These know the retry pauses that only leaders of level 5 keep.
+                      "Validity",
+                      "Redeclarations",
+                      "QueueRules",
                       // These raise the level, or hold a node back until it has risen.
                       "Upgrade",
                       "MembershipTask",

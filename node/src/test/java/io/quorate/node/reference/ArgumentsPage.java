@@ -86,7 +86,7 @@ final class ArgumentsPage {
           "[Length limits](../queues.md#length-limits), [Retention](../streams.md#retention)";
       case MAX_DELIVERY_RATE -> "[Delivery rate](../queues.md#delivery-rate)";
       case LAST_VALUE -> "[Keep only the last value](../queues.md#keep-only-the-last-value)";
-      case DELIVERY_LIMIT, RETRY_MIN, RETRY_MAX, RETRY_TYPE ->
+      case DELIVERY_LIMIT, RETRY_MIN, RETRY_MAX, RETRY_MULTIPLIER, RETRY_JITTER, RETRY_TYPE ->
           "[Retries](../dead-letters.md#retries)";
       case DEAD_LETTER_EXCHANGE, DEAD_LETTER_ROUTING_KEY, DEAD_LETTER_STRATEGY ->
           "[Dead letters](../dead-letters.md#dead-letters)";

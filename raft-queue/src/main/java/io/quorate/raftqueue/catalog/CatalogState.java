@@ -222,7 +222,8 @@ final class CatalogState {
   }
 
   private CommandResult declareQueue(Vhost vhost, DeclareQueue command, Verdict verdict) {
-    CommandResult existingOrRefused = QueueCommands.existingOrRefused(vhost, command, verdict);
+    CommandResult existingOrRefused =
+        QueueCommands.existingOrRefused(vhost, command, verdict, membership.level());
     if (existingOrRefused != null) {
       return existingOrRefused;
     }

@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.catalog.QueueArgument.Use;
 import io.quorate.raftqueue.api.catalog.QueueArgument.Values;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueType;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.stream.StreamAge;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
@@ -99,22 +100,48 @@ public final class QueueArguments {
   }
 
   /** Whether a declaration must have the same value as the existing queue. */
-  static boolean isQueueProperty(String name, QueueType type, Verdict verdict) {
+  static boolean isQueueProperty(String name, QueueType type, Verdict verdict, int level) {
     QueueArgument row = QueueArgument.find(name);
     return row != null
+        && isKnownAt(row, level)
         && (verdict.isOfLevel1()
             ? row.use() != Use.PLACEMENT && !row.wasIgnored()
             : row.isCompared(type));
   }
 
-  /** The arguments with the default queue type, if they have no type. */
-  static Map<String, Object> withType(Map<String, Object> arguments) {
-    if (arguments.containsKey(TYPE)) {
-      return arguments;
+  private static boolean isKnownAt(QueueArgument row, int level) {
+    return !row.isOfLevel5() || level >= Release.LEVEL_5;
+  }
+
+  /** Refuses the name of an argument or a policy key that a leader at this level could ignore. */
+  static @Nullable Refused checkLevel(
+      Set<String> names, Function<QueueArgument, String> nameOf, int level) {
+    for (QueueArgument row : QueueArgument.values()) {
+      if (!isKnownAt(row, level) && names.contains(nameOf.apply(row))) {
+        return Refusals.precondition(
+            "'%s' needs all nodes on this release: run 'quorate cluster upgrade'"
+                .formatted(nameOf.apply(row)));
+      }
     }
-    Map<String, Object> typed = new HashMap<>(arguments);
-    typed.put(TYPE, QueueType.CLASSIC.label());
-    return typed;
+    return null;
+  }
+
+  /**
+   * The arguments as redeclarations compare them: with the default queue type if they have no type,
+   * and with each fraction in one form, because each client has its own.
+   */
+  static Map<String, Object> comparable(Map<String, Object> arguments) {
+    Map<String, Object> comparable = new HashMap<>(arguments);
+    if (!arguments.containsKey(TYPE)) {
+      comparable.put(TYPE, QueueType.CLASSIC.label());
+    }
+    for (QueueArgument row : List.of(QueueArgument.RETRY_MULTIPLIER, QueueArgument.RETRY_JITTER)) {
+      Double fraction = row.validValues().fraction(arguments.get(row.label()));
+      if (fraction != null) {
+        comparable.put(row.label(), fraction);
+      }
+    }
+    return comparable;
   }
 
   /**
@@ -239,6 +266,9 @@ public final class QueueArguments {
     }
     if (valid.equals(Values.RATE)) {
       return QueueArgument.millionthsPerSecond(value) > 0;
+    }
+    if (valid.type() == Double.class) {
+      return valid.fraction(value) != null;
     }
     if (valid.type() != Number.class) {
       return valid.type() == Object.class || valid.type().isInstance(value);

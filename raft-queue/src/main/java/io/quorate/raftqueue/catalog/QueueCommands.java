@@ -22,7 +22,7 @@ final class QueueCommands {
    * created.
    */
   static @Nullable CommandResult existingOrRefused(
-      Vhost vhost, DeclareQueue command, Verdict verdict) {
+      Vhost vhost, DeclareQueue command, Verdict verdict, int level) {
     QueueDestination existing = vhost.routes().queue(command.name());
     if (existing == null) {
       return verdict.refusal();
@@ -33,7 +33,7 @@ final class QueueCommands {
         || (current.exclusive() && !Objects.equals(current.owner(), command.owner()))) {
       return Refusals.locked(current.vhost(), current.name());
     }
-    Refused difference = difference(command, current, verdict);
+    Refused difference = difference(command, current, verdict, level);
     return difference == null
         ? new CommandResult.Accepted(new CatalogResult.Queue(current, false))
         : difference;
@@ -93,7 +93,7 @@ final class QueueCommands {
 
   /** Ignores the durability of exclusive queues: they are deleted with their connection. */
   private static @Nullable Refused difference(
-      DeclareQueue received, QueueDefinition current, Verdict verdict) {
+      DeclareQueue received, QueueDefinition current, Verdict verdict, int level) {
     return new Equivalence(Refusals.queue(current.vhost(), current.name()))
         .property(
             "durable",
@@ -101,10 +101,11 @@ final class QueueCommands {
             current.durable() && !current.exclusive())
         .property("auto_delete", received.autoDelete(), current.autoDelete())
         .arguments(
-            QueueArguments.withType(received.arguments()),
-            QueueArguments.withType(current.arguments()),
+            QueueArguments.comparable(received.arguments()),
+            QueueArguments.comparable(current.arguments()),
             name ->
-                QueueArguments.isQueueProperty(name, QueueType.of(current.arguments()), verdict))
+                QueueArguments.isQueueProperty(
+                    name, QueueType.of(current.arguments()), verdict, level))
         .difference();
   }
 }

@@ -24,7 +24,7 @@ public final class Redeclarations {
       Vhost vhost = state.vhosts().get(c.vhost());
       return vhost == null || vhost.routes().queue(c.name()) == null
           ? null
-          : QueueCommands.existingOrRefused(vhost, c, verdict);
+          : QueueCommands.existingOrRefused(vhost, c, verdict, state.membership().level());
     } else if (change instanceof CatalogChange.DeclareExchange c) {
       Vhost vhost = state.vhosts().get(c.exchange().vhost());
       return vhost == null || vhost.routes().exchange(c.exchange().name()) == null

@@ -5,6 +5,7 @@ import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareQueue;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueMove;
 import io.quorate.raftqueue.api.catalog.QueueRole;
@@ -94,8 +95,9 @@ final class Validity {
   }
 
   private static @Nullable Refused refusal(CatalogChange change, CatalogState state) {
+    int level = state.membership().level();
     if (change instanceof DeclareQueue c) {
-      return checkQueue(c);
+      return checkQueue(c, level);
     } else if (change instanceof CatalogChange.PutQueueArguments c) {
       QueueDefinition queue = queue(state, c.id());
       return queue == null
@@ -106,7 +108,7 @@ final class Validity {
     } else if (change instanceof CatalogChange.DeclareExchange c) {
       return checkExchange(c.exchange());
     } else if (change instanceof CatalogChange.PutPolicy c) {
-      return checkPolicy(c.policy());
+      return checkPolicy(c.policy(), level);
     } else if (change instanceof CatalogChange.PutParameter c) {
       return Refusals.checkName("parameter", c.parameter().name());
     } else if (change instanceof CatalogChange.PutVhost c) {
@@ -135,7 +137,7 @@ final class Validity {
     return refused == null ? QueueArguments.check(QueueCommands.declaration(after)) : refused;
   }
 
-  private static @Nullable Refused checkQueue(DeclareQueue command) {
+  private static @Nullable Refused checkQueue(DeclareQueue command, int level) {
     Refused refused = Refusals.checkName("queue", command.name());
     if (refused != null) {
       return refused;
@@ -144,7 +146,8 @@ final class Validity {
       return Refusals.precondition(
           "exclusive " + Refusals.queue(command.vhost(), command.name()) + " needs an owner");
     }
-    return QueueArguments.check(command);
+    refused = QueueArguments.checkLevel(command.arguments().keySet(), QueueArgument::label, level);
+    return refused == null ? QueueArguments.check(command) : refused;
   }
 
   private static @Nullable Refused checkExchange(ExchangeDefinition declared) {
@@ -175,7 +178,7 @@ final class Validity {
     return problem == null ? null : Refusals.precondition(problem + " (" + exchange + ")");
   }
 
-  private static @Nullable Refused checkPolicy(PolicyDefinition policy) {
+  private static @Nullable Refused checkPolicy(PolicyDefinition policy, int level) {
     Refused refused = Refusals.checkName("policy", policy.name());
     if (refused != null) {
       return refused;
@@ -200,7 +203,9 @@ final class Validity {
         return invalid(policy, setting.getKey(), problem);
       }
     }
-    return checkFederation(policy);
+    refused =
+        QueueArguments.checkLevel(policy.settings().keySet(), QueueArgument::policyKey, level);
+    return refused == null ? checkFederation(policy) : refused;
   }
 
   private static @Nullable Refused checkFederation(PolicyDefinition policy) {

@@ -12,6 +12,7 @@ import io.quorate.log.v1.Session;
 import io.quorate.log.v1.Transaction;
 import io.quorate.log.v1.TransactionId;
 import io.quorate.message.v1.Delivery;
+import io.quorate.message.v1.Feedback;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.MessageKeys;
 import io.quorate.raftqueue.api.catalog.KeyHeaders;
@@ -88,8 +89,6 @@ final class ShardScript {
   private final Map<String, Receiver> receivers = new HashMap<>();
   private SteppedShard shard = new SteppedShard(new TreeSet<>(), false, events::add);
 
-  private ShardScript() {}
-
   /** Returns the script with the events that each of its commands causes. */
   static String run(String text) {
     ShardScript script = new ShardScript();
@@ -100,15 +99,14 @@ final class ShardScript {
       }
       result.append(line).append('\n');
       if (!line.isBlank() && !line.startsWith("#")) {
-        script.execute(line);
-        script.events.forEach(event -> result.append("  ").append(event).append('\n'));
-        script.events.clear();
+        script.perform(line).forEach(event -> result.append("  ").append(event).append('\n'));
       }
     }
     return result.toString();
   }
 
-  private void execute(String line) {
+  /** Executes one command, and returns the events that it causes. */
+  List<String> perform(String line) {
     List<String> words = new ArrayList<>(Arrays.asList(line.trim().split(" +")));
     boolean settles = !words.remove("&") && !words.contains("attaching");
     String command = words.remove(0);
@@ -120,6 +118,9 @@ final class ShardScript {
     if (settles) {
       shard.settle();
     }
+    List<String> caused = List.copyOf(events);
+    events.clear();
+    return caused;
   }
 
   /** Executes a command that is a single step; false if it is another command. */
@@ -199,6 +200,7 @@ final class ShardScript {
       case "lose-nodes" -> shard.loseNodes();
       case "show-ledger" -> events.add(shard.ledger().toString());
       case "message-groups" -> shard.useMessageGroups();
+      case "level" -> shard.level = Integer.parseInt(first);
       case "lag-catalog" -> shard.lagCatalog();
       case "forget-catalog" -> shard.forgetCatalog();
       case "refresh-catalog" -> shard.refresh();
@@ -245,6 +247,7 @@ final class ShardScript {
       case "cancel" -> reply("cancel " + first, handle(first).cancel(), done -> "ok");
       case "ack" -> ack(receiver(first), words.subList(1, words.size()));
       case "requeue" -> reject(receiver(first), words.subList(1, words.size()), true);
+      case "give-back" -> giveBack(receiver(first), words);
       case "reject" -> reject(receiver(first), words.subList(1, words.size()), false);
       case "commit-transaction" -> commit(receiver(first), words);
       case "hold" -> hold(receiver(first), words);
@@ -335,6 +338,7 @@ final class ShardScript {
             .setQueueIds(0, number(words, "queue", 1))
             .setGroup(number(words, "group", 0))
             .setDelayMs(number(words, "delay", 0))
+            .setNotBeforeMs(number(words, "at", 0))
             .setCommittedAtMs(number(words, "committed", 0));
     frontend.client.publish(withOptions(enqueue, words), 1, outcome("publish " + message));
   }
@@ -455,6 +459,21 @@ final class ShardScript {
     } else {
       receiver.frontend.client.reject(QUEUE, receiver.id, positions, outcome);
     }
+  }
+
+  private void giveBack(Receiver receiver, List<String> words) {
+    Feedback feedback =
+        Feedback.newBuilder()
+            .setFailed(words.contains("failed"))
+            .setRetryAtMs(number(words, "at", 0))
+            .build();
+    receiver.frontend.client.giveBack(
+        QUEUE,
+        receiver.id,
+        receiver.positions(words.subList(1, 2)),
+        false,
+        feedback,
+        outcome("give-back " + words.get(1)));
   }
 
   // ---- transactions

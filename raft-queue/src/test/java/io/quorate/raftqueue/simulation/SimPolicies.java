@@ -93,7 +93,7 @@ final class SimPolicies {
   void stop() {
     isStopped = true;
     sim.queues().stream()
-        .filter(queue -> settings(queue, changes()).retryDelay() == HOUR_MS)
+        .filter(queue -> settings(queue, changes()).retryPauses().minMs() == HOUR_MS)
         .forEach(queue -> set(queue, Map.of()));
   }
 
@@ -190,7 +190,7 @@ final class SimPolicies {
   /** A retry comes no sooner than a rule in force allows. */
   void checkShortened(TrackedMessage message, long delayMs) {
     sim.check(
-        isOn && wasInForce(message.queue, rules -> delayMs >= rules.retryDelay()),
+        isOn && wasInForce(message.queue, rules -> delayMs >= rules.retryPauses().minMs()),
         message.tag(),
         "its retry is brought forward without a rule");
   }

@@ -272,7 +272,7 @@ public final class ClusterBroker implements Broker {
       enqueue.setTtlMs(options.ttlMs());
     }
     if (options.delayMs() > 0) {
-      enqueue.setDelayMs(options.delayMs());
+      enqueue.setDelayMs(options.delayMs()).setNotBeforeMs(options.notBeforeMs());
     }
     if (options.priority() >= 0) {
       enqueue.setPriority(options.priority());

@@ -77,12 +77,15 @@ public final class SavedParts {
 
     private SavedMessage.Builder describe(long position, Message message, QueueSettings settings) {
       long readyAtMs = messages.value(Column.READY_AT, position);
+      long group = settings.messageGroups() ? messages.value(Column.KEY, position) : 0;
+      // It returns as a new message, whose group would not wait for the rest of its pause.
+      boolean losesPause = group != 0 && messages.value(Column.RETRY_FROM, position) != 0;
       SavedMessage.Builder saved =
           SavedMessage.newBuilder()
               .setPosition(position)
               .setMessage(message)
-              .setReadyAtMs(readyAtMs)
-              .setGroup(settings.messageGroups() ? messages.value(Column.KEY, position) : 0)
+              .setReadyAtMs(losesPause ? 0 : readyAtMs)
+              .setGroup(group)
               .setDelayKey(messages.value(Column.DELAY_KEY, position))
               .setIsReplaced(messages.value(Column.REPLACED, position) > 0);
       long expiresAtMs = messages.value(Column.EXPIRES_AT, position);

@@ -38,6 +38,9 @@ public enum QueueArgument {
   MAX_DELIVERY_RATE("max-delivery-rate", Values.RATE, Use.LIMIT, Merge.LOWEST_RATE),
   RETRY_MIN("delayed-retry-min", millis(1), Use.LIMIT, Merge.LOWEST),
   RETRY_MAX("delayed-retry-max", millis(1), Use.LIMIT, Merge.LOWEST),
+  RETRY_MULTIPLIER(
+      "delayed-retry-multiplier", fraction(1, 1_000), Use.LIMIT, Merge.LOWEST_FRACTION),
+  RETRY_JITTER("delayed-retry-jitter", fraction(0, 1), Use.LIMIT, Merge.LOWEST_FRACTION),
   RETRY_TYPE(
       "delayed-retry-type",
       oneOf("disabled", "all", "failed", "returned"),
@@ -102,6 +105,8 @@ public enum QueueArgument {
     LOWEST_AGE,
     /** The lowest {@link #millionthsPerSecond}. */
     LOWEST_RATE,
+    /** The lowest {@link #fractionOf}, in millionths. */
+    LOWEST_FRACTION,
     ARGUMENT,
     POLICY,
     /** The argument for a classic queue, else the policy. */
@@ -111,7 +116,8 @@ public enum QueueArgument {
   /**
    * The valid values of an argument, and how error texts describe them.
    *
-   * @param type {@code Number} stands for the integers from {@code min} to {@code max}
+   * @param type {@code Number} stands for the integers from {@code min} to {@code max}, and {@code
+   *     Double} for all numbers between them
    * @param choices if there are any, only these are valid
    */
   public record Values(Class<?> type, long min, long max, List<Object> choices, String text) {
@@ -129,13 +135,19 @@ public enum QueueArgument {
     static final Values BOOLEAN = new Values(Boolean.class, 0, 0, List.of(), "a boolean");
     static final Values INTEGER =
         new Values(Number.class, Long.MIN_VALUE, Long.MAX_VALUE, List.of(), "an integer");
+
+    /** For the type {@code Double}: a value to six decimal places; null if it is invalid. */
+    public @Nullable Double fraction(@Nullable Object value) {
+      double fraction = fractionOf(value);
+      return fraction >= min && fraction <= max ? Math.round(fraction * 1e6) / 1e6 : null;
+    }
   }
 
   /** Ten years. */
   public static final long MAX_MILLIS = 315_360_000_000L;
 
-  private static final Pattern RATE =
-      Pattern.compile("([0-9]{1,15}(?:\\.[0-9]{1,15})?)(/s|/m|/h|)");
+  private static final Pattern FRACTION = Pattern.compile("[0-9]{1,15}(?:\\.[0-9]{1,15})?");
+  private static final Pattern RATE = Pattern.compile("(" + FRACTION + ")(/s|/m|/h|)");
 
   private static final Map<String, QueueArgument> BY_LABEL =
       Arrays.stream(values()).collect(Collectors.toMap(QueueArgument::label, row -> row));
@@ -256,6 +268,11 @@ public enum QueueArgument {
     };
   }
 
+  /** Whether release 0.4.0 stores it without a meaning, and does not compare it. */
+  public boolean isOfLevel5() {
+    return this == RETRY_MULTIPLIER || this == RETRY_JITTER;
+  }
+
   /** Whether it is a part of {@link QueueSettings}. */
   public boolean isSetting() {
     return use == Use.FIXED_SETTING || isPolicyKey(false);
@@ -306,7 +323,9 @@ public enum QueueArgument {
   /** The limit that a value sets. A time of more than ten years, as a policy can have, is none. */
   long limitOf(@Nullable Object value) {
     long limit = isIgnored(value) ? QueueSettings.UNLIMITED : limitOf(merge, value);
-    return limit > validValues.max() ? QueueSettings.UNLIMITED : limit;
+    return merge != Merge.LOWEST_FRACTION && limit > validValues.max()
+        ? QueueSettings.UNLIMITED
+        : limit;
   }
 
   /** The messages that a value of {@link Values#RATE} allows; 0 if it is invalid. */
@@ -320,8 +339,19 @@ public enum QueueArgument {
     return Math.max(0, Math.round(rate * 1e6));
   }
 
-  /** Beside a rate, only a delivery limit can be a fraction, as in RabbitMQ. */
+  /** Text counts too, since some clients cannot send fractions. NaN if the value is no number. */
+  private static double fractionOf(@Nullable Object value) {
+    if (value instanceof String text && FRACTION.matcher(text).matches()) {
+      return Double.parseDouble(text);
+    }
+    return value instanceof Number number ? number.doubleValue() : Double.NaN;
+  }
+
+  /** Of RabbitMQ's arguments, only a delivery limit can be a fraction. */
   private boolean isIgnored(@Nullable Object value) {
+    if (merge == Merge.LOWEST_FRACTION) { // release 0.4.0 has stored any value
+      return value != null && validValues.fraction(value) == null;
+    }
     if (merge == Merge.LOWEST_RATE) {
       return false;
     }
@@ -339,6 +369,10 @@ public enum QueueArgument {
     if (merge == Merge.LOWEST_RATE) {
       long rate = millionthsPerSecond(value);
       return rate == 0 ? QueueSettings.UNLIMITED : rate;
+    }
+    if (merge == Merge.LOWEST_FRACTION) {
+      double fraction = fractionOf(value);
+      return Double.isNaN(fraction) ? QueueSettings.UNLIMITED : Math.round(fraction * 1e6);
     }
     long least = merge == Merge.LOWEST_ABOVE_0 ? 1 : 0;
     return value instanceof Number number && number.longValue() >= least
@@ -358,6 +392,10 @@ public enum QueueArgument {
 
   private static Values range(long min, long max) {
     return new Values(Number.class, min, max, List.of(), "an integer from " + min + " to " + max);
+  }
+
+  private static Values fraction(long min, long max) {
+    return new Values(Double.class, min, max, List.of(), "a number from " + min + " to " + max);
   }
 
   private static Values atLeast(long min) {

@@ -21,14 +21,14 @@ import org.jspecify.annotations.Nullable;
  *     at-least-once}); otherwise one without a queue is dropped
  * @param deliveryLimit how often a message may be requeued
  * @param retryCounts which requeues count towards that limit: the rule of its virtual host
- * @param retryDelay how long a requeued message waits, times its requeues; 0: not at all
- * @param maxRetryDelay how long it waits at most
+ * @param retryPauses how long a requeued message waits
  * @param singleActiveConsumer whether only one consumer at a time receives messages
  * @param consumerTimeout how long a consumer may keep a message
  * @param maxConsumerTimeout what the policies allow a consumer that has a timeout of its own
  * @param maxPriority higher priorities count as this one; 0 if the queue has none
  * @param defaultPriority of messages without a priority
- * @param messageGroups whether one consumer at a time receives the messages of a group
+ * @param messageGroups whether the messages of a group keep their order, with one consumer at a
+ *     time
  * @param transformation the steps that change messages for their consumers; null without any
  * @param lastValue whether a message replaces the one before it with the same routing key
  * @param maxAgeMs how long a stream keeps a record
@@ -48,8 +48,7 @@ public record QueueSettings(
     boolean keepsDeadLetters,
     long deliveryLimit,
     RetryCounts retryCounts,
-    long retryDelay,
-    long maxRetryDelay,
+    RetryPauses retryPauses,
     boolean singleActiveConsumer,
     long consumerTimeout,
     long maxConsumerTimeout,
@@ -105,12 +104,9 @@ public record QueueSettings(
     ToLongFunction<QueueArgument> limit = row -> row.limitOf(value.apply(row));
 
     boolean single = Boolean.TRUE.equals(value.apply(QueueArgument.SINGLE_ACTIVE_CONSUMER));
-    // Neither a retry delay nor a priority may let a later message of a group overtake.
+    // No priority may let a later message of a group overtake.
     boolean groups = Boolean.TRUE.equals(value.apply(QueueArgument.MESSAGE_GROUPS));
     String overflow = text.apply(QueueArgument.OVERFLOW);
-    String retryType = text.apply(QueueArgument.RETRY_TYPE);
-    long retryDelay = limit.applyAsLong(QueueArgument.RETRY_MIN);
-    boolean retries = retryType != null && !retryType.equals("disabled") && retryDelay != UNLIMITED;
     int maxPriority =
         type.maxPriority == 0 && value.apply(QueueArgument.MAX_PRIORITY) instanceof Number own
             ? Math.max(1, own.intValue()) // as in RabbitMQ, also 0 gives two priorities
@@ -131,15 +127,14 @@ public record QueueSettings(
             ? type.defaultDeliveryLimit()
             : limit.applyAsLong(QueueArgument.DELIVERY_LIMIT),
         retryCounts,
-        retries && !groups ? retryDelay : 0,
-        limit.applyAsLong(QueueArgument.RETRY_MAX),
+        RetryPauses.of(value, retryCounts),
         single,
         limit.applyAsLong(QueueArgument.CONSUMER_TIMEOUT),
         QueueArgument.CONSUMER_TIMEOUT.limitOf(
             QueueArgument.CONSUMER_TIMEOUT.valueOf(type, Map.of(), policy, operator)),
         groups ? 0 : maxPriority,
         groups ? 0 : type.defaultPriority,
-        groups && !single,
+        groups,
         text.apply(QueueArgument.TRANSFORMATION),
         Boolean.TRUE.equals(value.apply(QueueArgument.LAST_VALUE)),
         limit.applyAsLong(QueueArgument.MAX_AGE),

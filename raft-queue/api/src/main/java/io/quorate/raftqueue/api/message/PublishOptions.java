@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param number null unless the producer numbers its messages
  * @param group a hash of the message's group; 0 without one
  * @param keys null without any; see {@code KeyHeaders}
+ * @param notBeforeMs when it is ready, in milliseconds since 1970; 0 unless the publisher names a
+ *     time. With one, {@code delayMs} is only an estimate above 0.
  */
 public record PublishOptions(
     long ttlMs,
@@ -22,7 +24,8 @@ public record PublishOptions(
     int priority,
     @Nullable Number number,
     long group,
-    @Nullable MessageKeys keys) {
+    @Nullable MessageKeys keys,
+    long notBeforeMs) {
 
   public static final PublishOptions NONE =
       new PublishOptions(QueueSettings.UNLIMITED, 0, -1, null, 0);
@@ -33,6 +36,17 @@ public record PublishOptions(
   /** No protocol has a priority from here on: see {@link #ahead}. */
   public static final int AHEAD = 1 << 10;
 
+  /** Without a time. */
+  public PublishOptions(
+      long ttlMs,
+      long delayMs,
+      int priority,
+      @Nullable Number number,
+      long group,
+      @Nullable MessageKeys keys) {
+    this(ttlMs, delayMs, priority, number, group, keys, 0);
+  }
+
   /** Without keys. */
   public PublishOptions(
       long ttlMs, long delayMs, int priority, @Nullable Number number, long group) {
@@ -42,7 +56,7 @@ public record PublishOptions(
   public PublishOptions withKeys(@Nullable MessageKeys others) {
     return others == null
         ? this
-        : new PublishOptions(ttlMs, delayMs, priority, number, group, others);
+        : new PublishOptions(ttlMs, delayMs, priority, number, group, others, notBeforeMs);
   }
 
   /** Its key for deduplication counts against later messages only, as that of a dead letter. */
@@ -59,17 +73,29 @@ public record PublishOptions(
    * The message is delivered before the others of its priority, also in a queue without priorities.
    */
   public PublishOptions ahead() {
-    return new PublishOptions(ttlMs, delayMs, AHEAD + 1 + priority, number, group, keys);
+    return new PublishOptions(
+        ttlMs, delayMs, AHEAD + 1 + priority, number, group, keys, notBeforeMs);
   }
 
+  /** The delay replaces a time. */
   public PublishOptions withDelay(long millis) {
-    return millis == delayMs
+    return millis == delayMs && notBeforeMs == 0
         ? this
         : new PublishOptions(ttlMs, millis, priority, number, group, keys);
   }
 
+  /**
+   * The queue's leader compares the time with the cluster's clock, since this node's can be wrong.
+   */
+  public PublishOptions notBefore(long timeMs, long nowMs) {
+    return new PublishOptions(
+        ttlMs, Math.max(1, timeMs - nowMs), priority, number, group, keys, timeMs);
+  }
+
   public PublishOptions withoutNumber() {
-    return number == null ? this : new PublishOptions(ttlMs, delayMs, priority, null, group, keys);
+    return number == null
+        ? this
+        : new PublishOptions(ttlMs, delayMs, priority, null, group, keys, notBeforeMs);
   }
 
   /** The hash of a group: different groups have different ones, but for one pair in 2^64. */

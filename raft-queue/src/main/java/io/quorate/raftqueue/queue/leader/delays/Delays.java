@@ -2,20 +2,24 @@ package io.quorate.raftqueue.queue.leader.delays;
 
 import io.quorate.log.v1.Cancellation;
 import io.quorate.log.v1.ContinueCancellations;
+import io.quorate.message.v1.Feedback;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.queue.Cancellations;
 import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.leader.messages.Attempts;
 import io.quorate.raftqueue.queue.leader.turns.QueueContext;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages that are not ready before their time: those published with {@code x-delay}, and requeued
- * ones in a queue with {@code x-delayed-retry-type}.
+ * Messages that are not ready before their time: those published with a delay or a time, and
+ * requeued ones that wait for their retry.
  */
 public final class Delays {
 
@@ -24,6 +28,7 @@ public final class Delays {
 
   private final QueueContext queue;
   private final IntSupplier maxCancelled;
+  private final BooleanSupplier canPauseGroups;
   private final Runnable followClock;
 
   /** The cancellations that are in the log and not applied, the earliest first. */
@@ -41,8 +46,14 @@ public final class Delays {
   /**
    * @param maxCancelled how many messages one log entry cancels
    * @param followClock calls {@code DelayedMessages.followClock}
+   * @param canPauseGroups whether every node that can lead lets a message group wait for a retry
    */
-  public Delays(QueueContext queue, IntSupplier maxCancelled, Runnable followClock) {
+  public Delays(
+      QueueContext queue,
+      IntSupplier maxCancelled,
+      Runnable followClock,
+      BooleanSupplier canPauseGroups) {
+    this.canPauseGroups = canPauseGroups;
     this.followClock = followClock;
     this.queue = queue;
     this.maxCancelled = maxCancelled;
@@ -71,27 +82,48 @@ public final class Delays {
   }
 
   /**
+   * The feedback of a requeue for the log. A time that its consumer names is dropped if it has
+   * passed. Otherwise it also becomes the delay, which no change of a policy shortens.
+   */
+  public Feedback checkRetryTime(Feedback feedback) {
+    if (feedback.getRetryAtMs() == 0) {
+      return feedback;
+    }
+    long delayMs = feedback.getRetryAtMs() - queue.clusterTimeMs();
+    return delayMs > 0 && canPause(queue.settings())
+        ? feedback.toBuilder().setDelayMs(delayMs).build()
+        : feedback.toBuilder().clearRetryAtMs().build();
+  }
+
+  /**
    * When messages that are about to be requeued are ready again, in milliseconds since 1970; empty
    * if they need not wait. One that was requeued too often is dropped at once.
    *
-   * @param askedMs the delay that the consumer asks for
+   * @param feedback after {@link #checkRetryTime}
    */
-  public List<Long> retryTimes(List<Long> positions, long askedMs) {
+  public List<Long> retryTimes(List<Long> positions, Feedback feedback) {
     QueueState state = queue.state();
     QueueSettings rules = queue.settings();
-    if ((rules.retryDelay() == 0 && askedMs == 0) || state == null) {
+    boolean hasOwnPause =
+        feedback.getRetryAtMs() == 0
+            && rules.retryPauses().follows(feedback.getFailed())
+            && canPause(rules);
+    if ((!hasOwnPause && feedback.getDelayMs() == 0) || state == null) {
       return List.of();
     }
     long fromMs = queue.clusterTimeMs() + setbackMs(false);
-    QueueMessages messages = state.messages();
-    return positions.stream()
-        .map(position -> retryTime(rules, messages.deliveryCount(position) + 1, askedMs, fromMs))
-        .toList();
+    List<Long> times = new ArrayList<>(positions.size());
+    for (long position : positions) {
+      int attempts = Attempts.usedAfter(state.messages(), position, feedback, rules);
+      long ownMs = hasOwnPause ? rules.retryPauses().lengthMs(attempts, queue.id(), position) : 0;
+      times.add(
+          attempts > rules.deliveryLimit() ? 0 : fromMs + Math.max(ownMs, feedback.getDelayMs()));
+    }
+    return times;
   }
 
-  private static long retryTime(QueueSettings rules, int requeues, long askedMs, long fromMs) {
-    long ownMs = RetryDelays.delayMs(rules, requeues);
-    return requeues > rules.deliveryLimit() ? 0 : fromMs + Math.max(ownMs, askedMs);
+  private boolean canPause(QueueSettings rules) {
+    return !rules.messageGroups() || canPauseGroups.getAsBoolean();
   }
 
   /**

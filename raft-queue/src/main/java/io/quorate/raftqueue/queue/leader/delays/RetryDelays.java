@@ -2,11 +2,14 @@ package io.quorate.raftqueue.queue.leader.delays;
 
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.queue.leader.messages.Attempts;
 import io.quorate.raftqueue.queue.leader.turns.QueueContext;
 import io.quorate.raftqueue.queue.leader.turns.Turn;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.Objects;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Shortens the delays of requeued messages when their queue's retry delay is shortened or removed.
@@ -21,17 +24,11 @@ public final class RetryDelays {
   /** The chunks that may have a message which waits for too long, by their first positions. */
   private final TreeSet<Long> unchecked = new TreeSet<>();
 
-  // The settings that all other chunks keep. A new leader does not know them.
-  private long checkedDelay = QueueSettings.UNLIMITED;
-  private long checkedMaxDelay = QueueSettings.UNLIMITED;
+  /** The settings that all other chunks keep. A new leader does not know them. */
+  private @Nullable QueueSettings checked;
 
   public RetryDelays(QueueContext queue) {
     this.queue = queue;
-  }
-
-  static long delayMs(QueueSettings settings, int requeues) {
-    return (long)
-        Math.min((double) settings.retryDelay() * requeues, (double) settings.maxRetryDelay());
   }
 
   /** The settings may have changed since the requeue was decided. */
@@ -75,13 +72,12 @@ public final class RetryDelays {
 
   private void noticeSettings(QueueMessages messages) {
     QueueSettings settings = queue.settings();
-    if (settings.retryDelay() < checkedDelay || settings.maxRetryDelay() < checkedMaxDelay) {
+    if (!Objects.equals(settings, checked)) {
       for (long chunk : messages.chunksWith(Column.RETRY_FROM)) {
         unchecked.add(chunk);
       }
     }
-    checkedDelay = settings.retryDelay();
-    checkedMaxDelay = settings.maxRetryDelay();
+    checked = settings;
   }
 
   /** When a message should be ready; 0 unless it waits for a later time. */
@@ -91,8 +87,8 @@ public final class RetryDelays {
       return 0;
     }
     long readyAtMs = messages.value(Column.READY_AT, position);
-    // A bridge's requeue is not counted.
-    long delayMs = delayMs(settings, Math.max(1, messages.deliveryCount(position)));
+    int attempts = Attempts.used(messages, position, settings);
+    long delayMs = settings.retryPauses().lengthMs(attempts, queue.id(), position);
     long nowMs = queue.clusterTimeMs();
     long shorterMs = fromMs + delayMs;
     if (shorterMs > nowMs) {

@@ -87,7 +87,7 @@ public interface Dispatch {
   }
 
   /** One consumer receives all messages ({@code x-single-active-consumer}). */
-  final class SingleActive extends RoundRobin {
+  class SingleActive extends RoundRobin {
 
     @Override
     public long credit(QueueContext queue) {
@@ -137,6 +137,25 @@ public interface Dispatch {
         return null;
       }
       return active.unacked > 0 || !queue.anyMayBeUnacked() ? active : null;
+    }
+  }
+
+  /** One consumer receives all messages, but none that waits for a retry in its group. */
+  final class SingleActiveByGroup extends SingleActive {
+
+    @Override
+    public long credit(QueueContext queue) {
+      return 0; // the next message may have to wait for its group
+    }
+
+    @Override
+    public long first(QueueContext queue, QueueMessages messages) {
+      return queue.messages().firstOfGroups(messages);
+    }
+
+    @Override
+    public boolean awaitsHandover(QueueContext queue) {
+      return queue.messages().anyGroupAwaitsHandover();
     }
   }
 

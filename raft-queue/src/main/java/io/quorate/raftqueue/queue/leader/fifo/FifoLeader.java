@@ -53,6 +53,7 @@ public final class FifoLeader extends ScheduledQueue
 
   private static final Dispatch ROUND_ROBIN = new Dispatch.RoundRobin();
   private static final Dispatch SINGLE = new Dispatch.SingleActive();
+  private static final Dispatch SINGLE_BY_GROUP = new Dispatch.SingleActiveByGroup();
   private static final Dispatch BY_GROUP = new Dispatch.ByGroup();
 
   /** What the classic and quorum queues of one leader share. */
@@ -173,7 +174,9 @@ public final class FifoLeader extends ScheduledQueue
   Dispatch dispatch() {
     QueueSettings now = settings();
     Dispatch usual =
-        now.messageGroups() ? BY_GROUP : now.singleActiveConsumer() ? SINGLE : ROUND_ROBIN;
+        now.singleActiveConsumer()
+            ? (now.messageGroups() ? SINGLE_BY_GROUP : SINGLE)
+            : (now.messageGroups() ? BY_GROUP : ROUND_ROBIN);
     Dispatch limited = rate.limit(usual, now);
     return isPaused ? new Paused(limited) : limited;
   }

@@ -75,8 +75,12 @@ final class FifoReleases implements QueueLeader.Releases {
       return operation.toBuilder().setRequeue(uncounted(messages, valid)).build();
     }
     valid.forEach(queue.states.unacked()::onGivenBack);
-    List<Long> retries = queue.rules.delays.retryTimes(valid, messages.getFeedback().getDelayMs());
-    return Operations.withPositions(operation, valid, retries);
+    Feedback feedback = queue.rules.delays.checkRetryTime(messages.getFeedback());
+    Operation checked =
+        feedback.equals(messages.getFeedback())
+            ? operation
+            : operation.toBuilder().setRequeue(messages.toBuilder().setFeedback(feedback)).build();
+    return Operations.withPositions(checked, valid, queue.rules.delays.retryTimes(valid, feedback));
   }
 
   /** Whether a node that closes all its connections returns messages that its clients had. */
@@ -189,7 +193,9 @@ final class FifoReleases implements QueueLeader.Releases {
         .addAllPositions(positions)
         .setFeedback(feedback.toBuilder().setFailed(isFailedInLog))
         .addAllReadyAtMs(
-            feedback.getIsUncounted() ? List.of() : queue.rules.delays.retryTimes(positions, 0));
+            feedback.getIsUncounted()
+                ? List.of()
+                : queue.rules.delays.retryTimes(positions, feedback));
   }
 
   @Override
@@ -198,7 +204,7 @@ final class FifoReleases implements QueueLeader.Releases {
     for (long position : positions) {
       queue.withdrawals.onApplied(position);
       if (state != null && state.messages().has(position)) {
-        queue.states.onHeld(state.messages(), position);
+        queue.states.onHeld(state.messages(), position, isRemoval);
       }
     }
     if (isRemoval && state != null && state.keys() != null) {

@@ -6,6 +6,7 @@ import io.quorate.log.v1.Placement;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.MessageKeys;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.QueueState;
@@ -66,7 +67,12 @@ public final class QueueRules {
   QueueRules(FifoLeader queue) {
     this.queue = queue;
     this.length = new LengthLimit(queue, () -> queue.dispatch().credit(queue));
-    this.delays = new Delays(queue, () -> queue.context.bounds().burstSteps(), this::followClock);
+    this.delays =
+        new Delays(
+            queue,
+            () -> queue.context.bounds().burstSteps(),
+            this::followClock,
+            () -> queue.context.definitions().level() >= Release.LEVEL_5);
     this.lease =
         new QueueLease(
             queue,
@@ -192,7 +198,10 @@ public final class QueueRules {
       readyAt = Math.min(readyAt, enqueue.getCommittedAtMs());
     }
     if (enqueue.getDelayMs() > 0) {
-      readyAt += enqueue.getDelayMs() + 1; // a part of the current millisecond has passed
+      readyAt =
+          enqueue.getNotBeforeMs() != 0
+              ? Math.max(readyAt, enqueue.getNotBeforeMs())
+              : readyAt + enqueue.getDelayMs() + 1; // a part of the current millisecond has passed
       readyAt += delays.setbackMs(enqueue.getKeys().getDelayKey() != 0);
       placement.setReadyAtMs(readyAt);
     }

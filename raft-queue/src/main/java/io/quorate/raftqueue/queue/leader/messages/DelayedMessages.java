@@ -16,6 +16,12 @@ final class DelayedMessages {
   /** The clocks of the nodes differ a little, so a smaller step back is usual. */
   private static final long MIN_SETBACK_MS = 1_000;
 
+  /** Learns of each change of {@link #count}, while the message is stored. */
+  interface Listener {
+    void onChanged(QueueMessages messages, long position, boolean isDelayed);
+  }
+
+  private final Listener listener;
   private final DueMessages delayed = new DueMessages(Column.READY_AT);
 
   /** Messages whose delay has not passed, and their bytes. */
@@ -37,6 +43,10 @@ final class DelayedMessages {
    * for the chunks that are still due; otherwise it equals {@link #releasedUpToMs}.
    */
   private long allReleasedUpToMs;
+
+  DelayedMessages(Listener listener) {
+    this.listener = listener;
+  }
 
   /** The leadership begins. No earlier leader has released messages of a later time. */
   void begin(long passedUpToMs) {
@@ -66,7 +76,14 @@ final class DelayedMessages {
     delayedCount++;
     delayedBytes += messages.payload(position);
     delayed.add(messages, messages.chunkOf(position), readyAtMs);
+    listener.onChanged(messages, position, true);
     return true;
+  }
+
+  private void end(QueueMessages messages, long position) {
+    delayedCount--;
+    delayedBytes -= messages.payload(position);
+    listener.onChanged(messages, position, false);
   }
 
   /**
@@ -124,8 +141,7 @@ final class DelayedMessages {
     if (formerMs <= releasedUpToMs(messages, position) || delivered.contains(position)) {
       return false;
     }
-    delayedCount--;
-    delayedBytes -= messages.payload(position);
+    end(messages, position);
     return true;
   }
 
@@ -141,8 +157,7 @@ final class DelayedMessages {
 
   void onCancelling(QueueMessages messages, long position) {
     if (isDelayed(messages, position)) {
-      delayedCount--;
-      delayedBytes -= messages.payload(position);
+      end(messages, position);
     }
   }
 
@@ -157,8 +172,7 @@ final class DelayedMessages {
    */
   void onHandedOver(QueueMessages messages, long position) {
     if (isDelayed(messages, position)) {
-      delayedCount--;
-      delayedBytes -= messages.payload(position);
+      end(messages, position);
       delivered.add(position);
     }
   }
@@ -193,8 +207,7 @@ final class DelayedMessages {
         count++;
         // A leader whose clock was ahead can have made a letter of it.
         if (!delivered.remove(position) && !messages.isDeadLetter(position)) {
-          delayedCount--;
-          delayedBytes -= messages.payload(position);
+          end(messages, position);
           onReleased.accept(position);
         }
       }

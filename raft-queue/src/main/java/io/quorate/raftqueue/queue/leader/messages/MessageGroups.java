@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The message groups of one queue ({@code x-message-groups}). While a consumer has a message of a
- * group, it alone receives the next ones.
+ * group, it alone receives the next ones. While a message waits for its retry, its group is paused:
+ * nobody receives the later ones.
  *
  * <p>A message that has to wait for its group is listed here. So the search for the next message
  * passes it once, not at each delivery. Each takes 8 bytes, as in a {@link Column}.
@@ -32,6 +33,9 @@ public final class MessageGroups {
 
     int unacked;
 
+    /** Its messages that wait for their retries; null if there is none. */
+    @Nullable Positions retries;
+
     /** Where it is in {@link #receivers}; null: nowhere. */
     @Nullable Object receiver;
 
@@ -43,7 +47,8 @@ public final class MessageGroups {
   }
 
   /**
-   * @param consumer null if a transaction holds the message, and this leader does not know for whom
+   * @param consumer null if a transaction holds the message, and nobody may receive its group
+   *     meanwhile
    */
   private record Unacked(Group group, @Nullable Consumer consumer) {}
 
@@ -52,6 +57,9 @@ public final class MessageGroups {
 
   /** How many messages are passed in a row: other queues of the shard have their turn. */
   static final int MAX_PASSED = 10_000;
+
+  /** Each paused group takes memory, so no further group begins while so many are paused. */
+  static final int MAX_PAUSED_GROUPS = 10_000;
 
   /** Receives the next message of a group that no consumer has. */
   private static final Object ANY = new Object();
@@ -62,9 +70,12 @@ public final class MessageGroups {
    */
   private static final Object UNKNOWN = new Object();
 
+  /** No consumer, because an earlier message of the group waits for its retry. */
+  private static final Object NOBODY = new Object();
+
   private final LongPredicate mayBeUnacked;
 
-  /** Those with unacknowledged or waiting messages, by the value of the column. */
+  /** Those with unacknowledged or waiting messages or with retries, by the value of the column. */
   private final Map<Long, Group> groups = new HashMap<>();
 
   /** The unacknowledged messages with a group, by position. */
@@ -72,6 +83,8 @@ public final class MessageGroups {
 
   /** Groups with waiting messages, by their first one, for each {@link Group#receiver}. */
   private final Map<Object, TreeMap<Long, Group>> receivers = new HashMap<>();
+
+  private int pausedGroups;
 
   /**
    * @param mayBeUnacked whether a consumer may have a message without the leader's knowledge: an
@@ -87,9 +100,12 @@ public final class MessageGroups {
 
   // ---- unacknowledged messages
 
-  /** A transaction holds a message. Its consumer keeps the group, if this leader knows it. */
-  void onHeld(QueueMessages messages, long position) {
-    Unacked known = unacked.get(position);
+  /**
+   * A transaction holds a message. Its consumer keeps the group, if this leader knows it. But
+   * nobody receives the group during a requeue, which its client may already have committed.
+   */
+  void onHeld(QueueMessages messages, long position, boolean isRemoval) {
+    Unacked known = isRemoval ? unacked.get(position) : null;
     onDelivered(messages, position, known == null ? null : known.consumer());
   }
 
@@ -152,6 +168,55 @@ public final class MessageGroups {
     return group == null ? null : group.consumer;
   }
 
+  // ---- retries
+
+  /** The delay of a message has begun. Only that of a retry pauses its group. */
+  void onDelayBegun(QueueMessages messages, long position) {
+    if (!isRetry(messages, position) || !hasGroup(messages, position)) {
+      return;
+    }
+    Group group = groups.computeIfAbsent(messages.value(Column.KEY, position), Group::new);
+    if (group.retries == null) {
+      group.retries = new Positions();
+      pausedGroups++;
+    }
+    group.retries.add(position);
+    list(group);
+  }
+
+  /** A message is delayed no longer, whatever has become of it. It is still stored. */
+  void onDelayEnded(QueueMessages messages, long position) {
+    Group group = pausedGroups == 0 ? null : groups.get(messages.value(Column.KEY, position));
+    if (group != null && group.retries != null) {
+      group.retries.remove(position);
+      if (group.retries.isEmpty()) {
+        group.retries = null;
+        pausedGroups--;
+      }
+      list(group);
+    }
+  }
+
+  /** Forgets all retries, before the delays are counted again. */
+  void forgetRetries() {
+    for (Group group : List.copyOf(groups.values())) {
+      group.retries = null;
+      list(group);
+    }
+    pausedGroups = 0;
+  }
+
+  private static boolean isRetry(QueueMessages messages, long position) {
+    return messages.value(Column.RETRY_FROM, position) != 0;
+  }
+
+  /** Whether the delivery of a message could pause one group too many. */
+  private boolean exceedsPausedGroups(QueueMessages messages, long position) {
+    return pausedGroups >= MAX_PAUSED_GROUPS
+        && hasGroup(messages, position)
+        && !isRetry(messages, position);
+  }
+
   // ---- waiting messages
 
   /**
@@ -177,6 +242,9 @@ public final class MessageGroups {
   }
 
   private Object receiver(@Nullable Group group, long position) {
+    if (group != null && group.retries != null && group.retries.first() < position) {
+      return NOBODY;
+    }
     if (group != null && group.consumer != null) {
       return group.consumer;
     }
@@ -213,7 +281,7 @@ public final class MessageGroups {
       group.receiver = receiver;
       group.first = first;
     }
-    if (!waits && group.unacked == 0) {
+    if (!waits && group.unacked == 0 && group.retries == null) {
       groups.remove(group.id);
     }
   }
@@ -229,7 +297,7 @@ public final class MessageGroups {
     long next = ready.first(messages, heldBack);
     for (int passed = 0; next >= 0 && (waiting < 0 || next < waiting); passed++) {
       if (!hasToWait(messages, next)) {
-        return next;
+        return exceedsPausedGroups(messages, next) ? -1 : next;
       }
       ready.remove(next);
       if (passed == MAX_PASSED) {

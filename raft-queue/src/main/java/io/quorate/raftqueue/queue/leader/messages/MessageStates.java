@@ -65,11 +65,17 @@ public final class MessageStates implements MessageView {
   private final Source source;
 
   private final ReadyMessages ready = new ReadyMessages();
-  private final DelayedMessages delayed = new DelayedMessages();
+  private final DelayedMessages delayed = new DelayedMessages(this::onDelayChanged);
   private final UnackedMessages unacked = new UnackedMessages(this::leaveGroup);
 
   /** Null until it is needed: most queues have no groups. */
   private @Nullable MessageGroups groups;
+
+  /**
+   * Whether {@link #groups} knows the retries. It learns them at the first search by group, since
+   * the settings may be unknown until then, and the keys of other queues are no groups.
+   */
+  private boolean doGroupsKnowRetries;
 
   /**
    * @param passedUpToMs later delays have not passed
@@ -248,7 +254,7 @@ public final class MessageStates implements MessageView {
         && onReturned(messages, position, messages.value(Column.READY_AT, position)) == State.READY;
   }
 
-  public void onHeld(QueueMessages messages, long position) {
+  public void onHeld(QueueMessages messages, long position, boolean isRemoval) {
     if (messages.isDeadLetter(position)) {
       unacked.takeLetter(position);
       return;
@@ -256,7 +262,7 @@ public final class MessageStates implements MessageView {
     delayed.onHandedOver(messages, position);
     unacked.hold(position, messages.payload(position));
     if (MessageGroups.hasGroup(messages, position)) {
-      groups().onHeld(messages, position);
+      groups().onHeld(messages, position, isRemoval);
     }
     ready.remove(position);
   }
@@ -278,6 +284,9 @@ public final class MessageStates implements MessageView {
     unacked.allPositions().toList().stream()
         .filter(position -> !messages.has(position))
         .forEach(unacked::remove);
+    if (doGroupsKnowRetries) {
+      groups().forgetRetries();
+    }
     delayed.recount(messages);
   }
 
@@ -369,8 +378,25 @@ public final class MessageStates implements MessageView {
     }
   }
 
+  private void onDelayChanged(QueueMessages messages, long position, boolean isDelayed) {
+    if (doGroupsKnowRetries && isDelayed) {
+      groups().onDelayBegun(messages, position);
+    } else if (doGroupsKnowRetries) {
+      groups().onDelayEnded(messages, position);
+    }
+  }
+
   @Override
   public long firstOfGroups(QueueMessages messages) {
+    if (!doGroupsKnowRetries) {
+      doGroupsKnowRetries = true;
+      for (long chunk : messages.chunksWith(Column.RETRY_FROM)) {
+        messages.forEachValue(
+            chunk,
+            Column.RETRY_FROM,
+            (at, fromMs) -> onDelayChanged(messages, at, of(messages, at) == State.DELAYED));
+      }
+    }
     return groups().first(messages, ready, heldBack(messages));
   }
 

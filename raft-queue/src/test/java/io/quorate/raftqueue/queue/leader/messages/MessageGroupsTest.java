@@ -16,9 +16,11 @@ import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -36,6 +38,7 @@ class MessageGroupsTest {
 
   private final MessageGroups groups = new MessageGroups(position -> position <= unknownUpTo);
   private final TreeMap<Long, Consumer> unacked = new TreeMap<>();
+  private final Set<Long> delayed = new HashSet<>();
   private int looked;
 
   static Consumer consumer(long credit) {
@@ -71,7 +74,7 @@ class MessageGroupsTest {
         ready,
         position -> {
           looked++;
-          return unacked.containsKey(position);
+          return unacked.containsKey(position) || delayed.contains(position);
         });
   }
 
@@ -194,6 +197,25 @@ class MessageGroupsTest {
     assertThat(looked).isLessThan(2 * MessageGroups.MAX_PASSED);
     assertThat(first()).isIn(MessageGroups.PAUSED, last);
     assertThat(first()).isEqualTo(last);
+  }
+
+  @Test
+  void noFurtherGroupBeginsWhileTooManyArePaused() {
+    for (int group = 1; group <= MessageGroups.MAX_PAUSED_GROUPS; group++) {
+      long position = append(group);
+      messages.setValue(Column.RETRY_FROM, position, 1);
+      delayed.add(position);
+      groups.onDelayBegun(messages, position);
+    }
+    long next = append(-1);
+    assertThat(first()).isEqualTo(-1);
+
+    groups.onDelayEnded(messages, 1);
+    delayed.remove(1L);
+    ready.add(messages, 1);
+    assertThat(first()).isEqualTo(1);
+    deliver(1, consumer(1));
+    assertThat(first()).isEqualTo(next);
   }
 
   @Test

@@ -164,7 +164,7 @@ class MessageStatesTest implements MessageStates.Source {
       case READY, DELAYED -> {}
       case UNACKED -> states.deliver(messages, position, delivery, false);
       case LEAVING -> states.drop(messages, position);
-      case HELD -> states.onHeld(messages, position);
+      case HELD -> states.onHeld(messages, position, true);
       case LETTER -> {
         messages.setValue(Column.DEAD_LETTER, position, 8);
         letters++;
