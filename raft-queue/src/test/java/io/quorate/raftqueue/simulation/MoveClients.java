@@ -15,6 +15,7 @@ import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.api.message.Messages;
 import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.api.message.PublishOptions;
+import io.quorate.raftqueue.api.message.SharedPrefetch;
 import io.quorate.raftqueue.client.ShardClient;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -35,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 final class MoveClients {
 
   static final String DEAD = "dead";
+  private static final int CREDIT = 12;
   private static final long MAX_WAIT_US = 1_000_000;
 
   /** In the order of their ids. */
@@ -68,6 +70,7 @@ final class MoveClients {
 
   private final Map<String, Long> lastNumbers = new HashMap<>();
   private final Map<Object, MoveProcess> pending = new HashMap<>();
+  private final Map<MoveProcess, Worker> workers = new HashMap<>();
   private @Nullable Object singleActive;
   private int publishers;
   int commits;
@@ -266,8 +269,13 @@ final class MoveClients {
     if (queue == null) {
       return;
     }
-    Reader reader = new Reader(process, name, queue);
-    ConsumerOptions options = new ConsumerOptions(name.equals("unacked"), false, 0, 12, 20_000);
+    Worker worker =
+        sim.hasSharedPrefetches && !name.equals("unacked")
+            ? workers.computeIfAbsent(process, Worker::new)
+            : null;
+    Reader reader = new Reader(process, name, queue, worker);
+    ConsumerOptions options =
+        new ConsumerOptions(name.equals("unacked"), false, 0, worker == null ? CREDIT : 0, 20_000);
     await(
         process,
         "a consume of " + name,
@@ -281,7 +289,28 @@ final class MoveClients {
         });
   }
 
+  /** The consumers of one node, which share a prefetch across the shards. */
+  private final class Worker {
+    static final int PREFETCH = 40;
+
+    final SharedPrefetch slots = new SharedPrefetch();
+    private final MoveProcess process;
+    private int unacked;
+
+    Worker(MoveProcess process) {
+      this.process = process;
+    }
+
+    void onChanged(int moreUnacked) {
+      unacked += moreUnacked;
+      sim.check(unacked <= PREFETCH, "a worker has more than its shared prefetch");
+      process.later(10, () -> slots.lend(PREFETCH - unacked));
+    }
+  }
+
   private final class Reader implements DeliveryListener {
+    private final @Nullable Worker worker;
+    private SharedPrefetch.@Nullable Share share;
     private final MoveProcess process;
     private final String name;
     private final QueueRef queue;
@@ -290,7 +319,8 @@ final class MoveClients {
     private boolean isBusy;
     private long lastPosition;
 
-    Reader(MoveProcess process, String name, QueueRef queue) {
+    Reader(MoveProcess process, String name, QueueRef queue, @Nullable Worker worker) {
+      this.worker = worker;
       this.process = process;
       this.name = name;
       this.queue = queue;
@@ -298,6 +328,11 @@ final class MoveClients {
 
     void start(ConsumerHandle started) {
       handle = started;
+      if (worker != null) {
+        share = worker.slots.add(started);
+        started.sharePrefetch(Worker.PREFETCH);
+        started.grant(CREDIT, 0);
+      }
       next();
       if (name.equals("left") || name.equals("unacked")) {
         process.later(
@@ -308,7 +343,10 @@ final class MoveClients {
                     process,
                     "a cancel",
                     started.cancel(),
-                    (done, failure) -> consume(process, name));
+                    (done, failure) -> {
+                      leave();
+                      consume(process, name);
+                    });
               }
             });
       }
@@ -327,13 +365,31 @@ final class MoveClients {
         sim.check(singleActive == null || singleActive == this, "another consumer is active");
         singleActive = this;
       }
+      if (share != null) {
+        share.takeBack(deliveries.size());
+        worker.onChanged(deliveries.size());
+      }
       inbox.addAll(deliveries);
       next();
     }
 
     @Override
+    public void onSlotRequest(int asked, int returned, boolean hasBacklog) {
+      share.onRequest(asked, returned, hasBacklog);
+      worker.onChanged(0);
+    }
+
+    private void leave() {
+      if (share != null) {
+        share.leave();
+        worker.onChanged(0);
+      }
+    }
+
+    @Override
     public void onQueueDeleted() {
       sim.check(name.equals("doomed"), "a consumer of %s is ended", name);
+      leave();
     }
 
     private void next() {
@@ -398,6 +454,9 @@ final class MoveClients {
 
     private void done(Delivery delivery) {
       handle.grant(1, MessageSize.payload(delivery.getMessage()));
+      if (worker != null) {
+        worker.onChanged(-1);
+      }
       isBusy = false;
       next();
     }
@@ -411,6 +470,9 @@ final class MoveClients {
   }
 
   void checkEnd() {
+    workers.forEach(
+        (process, worker) ->
+            sim.check(!process.isRunning() || worker.slots.lent() == 0, "slots stay lent at rest"));
     for (String key : confirmed) {
       String[] parts = key.split("/");
       boolean mayBeDropped =

@@ -51,6 +51,7 @@ final class MoveSimulation {
   final SimTime time;
   final MoveMutation mutation;
   final boolean hasFaults;
+  final boolean hasSharedPrefetches;
   final Step step;
   final Party party;
   final SettingValues settings;
@@ -102,6 +103,7 @@ final class MoveSimulation {
     this.level =
         seed % 4 == 0 ? Release.LEVEL_3 : seed % 4 == 1 ? Release.LEVEL_4 : Release.THIS.maxLevel();
     this.hasFaults = seed % 3 != 0;
+    this.hasSharedPrefetches = mutation == MoveMutation.NONE && seed % 5 >= 3;
     this.isOnlyBypassing = seed % 15 == 7;
     long faulty = seed - seed / 3;
     this.step = Step.values()[(int) (faulty % Step.values().length)];

@@ -101,6 +101,12 @@ enum Mutation {
   /** Consumers are not notified that their queue is deleted. */
   DELETION_NOT_NOTIFIED("was not notified", 5),
 
+  // ---- shared prefetches: SimChannel and SimConsumer
+  /** Consumers need no slots, and their node keeps what exceeds the prefetch, as in 0.4.0. */
+  PREFETCH_KEPT_AT_NODE("is free"),
+  /** Slots that a leader returns, or has had when it was lost, are never lent again. */
+  SLOTS_NOT_RETURNED("is free"),
+
   // ---- bounds and recoveries: the services of a node
 
   /** Deliveries without acks do not wait for room, and count towards the overflow of a link. */
@@ -189,6 +195,10 @@ enum Mutation {
         || this == KEYS_OUTLIVE_POLICY
         || this == ONE_DELIVERY_TOO_MANY
         || this == ANY_POLICY_ENDS_KEYS;
+  }
+
+  boolean isOfSharedPrefetches() {
+    return this == PREFETCH_KEPT_AT_NODE || this == SLOTS_NOT_RETURNED;
   }
 
   boolean isOfKeys() {

@@ -10,6 +10,7 @@ import io.quorate.raftqueue.api.message.ConsumerHandle;
 import io.quorate.raftqueue.api.message.ConsumerOptions;
 import io.quorate.raftqueue.api.message.DeliveryListener;
 import io.quorate.raftqueue.api.message.MessageSize;
+import io.quorate.raftqueue.api.message.SharedPrefetch;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,9 @@ final class SimConsumer implements DeliveryListener {
 
   /** Room for a message or two. */
   private static final long WINDOW_BYTES = 12;
+
+  /** More than any shared prefetch. */
+  private static final int SHARED_CREDIT = 5;
 
   private final Simulation sim;
   private final SimProcess process;
@@ -28,6 +32,10 @@ final class SimConsumer implements DeliveryListener {
   /** Whether it acks in transactions. */
   private final boolean transacts;
 
+  /** Null unless it shares its prefetch. */
+  private @Nullable SimChannel channel;
+
+  private SharedPrefetch.@Nullable Share share;
   private @Nullable ConsumerHandle handle;
   private long granted;
   private long received;
@@ -86,6 +94,12 @@ final class SimConsumer implements DeliveryListener {
                 .noneMatch(later -> later.process == process && later.wasAccepted()));
   }
 
+  /** As a channel does, it grants credit only when it shares the prefetch. */
+  void consumeIn(SimChannel shared, int priority) {
+    channel = shared;
+    consume(0, priority, false);
+  }
+
   void consume(int credit, int priority, boolean exclusively) {
     granted = credit;
     exclusive = exclusively;
@@ -101,6 +115,10 @@ final class SimConsumer implements DeliveryListener {
             (consuming, failure) -> {
               handle = consuming;
               refused = failure != null;
+              if (consuming != null && channel != null) {
+                share = channel.add(consuming);
+                grant(SHARED_CREDIT);
+              }
               timedOut =
                   failure != null
                       && failure.getCause() instanceof RefusedException refusal
@@ -129,7 +147,15 @@ final class SimConsumer implements DeliveryListener {
           this,
           inFlightBytes);
       process.later(sim.time().between(10, 5_000), () -> write(bytes));
-      sim.oracle().clients().received(this, process, queue.id(), auto, delivery);
+      if (channel == null) {
+        sim.oracle().clients().received(this, process, queue.id(), auto, delivery);
+      } else {
+        share.takeBack(1);
+        channel.onArrived(this, () -> receiveInChannel(delivery));
+      }
+    }
+    if (channel != null) {
+      return;
     }
     ConsumerHandle active = handle;
     if (auto) {
@@ -139,6 +165,24 @@ final class SimConsumer implements DeliveryListener {
       releaseLater(deliveries.stream().mapToLong(Delivery::getPosition).toArray());
     } else {
       deliveries.forEach(delivery -> releaseLater(new long[] {delivery.getPosition()}));
+    }
+  }
+
+  private void receiveInChannel(Delivery delivery) {
+    sim.oracle().clients().received(this, process, queue.id(), false, delivery);
+    releaseLater(new long[] {delivery.getPosition()});
+  }
+
+  @Override
+  public void onSlotRequest(int asked, int returned, boolean hasBacklog) {
+    share.onRequest(asked, sim.isMutated(Mutation.SLOTS_NOT_RETURNED) ? 0 : returned, hasBacklog);
+    channel.requestFlush();
+  }
+
+  private void leaveChannel() {
+    if (share != null) {
+      share.leave();
+      channel.requestFlush();
     }
   }
 
@@ -164,6 +208,10 @@ final class SimConsumer implements DeliveryListener {
     if (active == null) {
       return;
     }
+    if (channel != null && channel.isStuck()) {
+      process.later(300_000, () -> release(positions));
+      return;
+    }
     if (!drains && !sim.draining() && sim.time().oneIn(5)) {
       sim.oracle().clients().requeueRequested(this, queue.id(), positions);
       Completion confirmed =
@@ -186,6 +234,9 @@ final class SimConsumer implements DeliveryListener {
       }
     }
     grant(positions.length);
+    if (channel != null) {
+      channel.onReleased(positions.length);
+    }
   }
 
   private Feedback feedback() {
@@ -210,7 +261,7 @@ final class SimConsumer implements DeliveryListener {
   /** Gives back its credit. */
   void drain() {
     ConsumerHandle active = handle;
-    if (active != null && !draining && !cancelling) {
+    if (active != null && !draining && !cancelling && channel == null) {
       sim.log("q" + queue.id(), "%s drains its credit", this);
       draining = true;
       active
@@ -234,13 +285,20 @@ final class SimConsumer implements DeliveryListener {
     if (active != null && !ended) {
       sim.log("q" + queue.id(), "%s cancels", this);
       cancelling = true;
-      active.cancel().whenComplete((done, failure) -> cancelled = true);
+      active
+          .cancel()
+          .whenComplete(
+              (done, failure) -> {
+                cancelled = true;
+                leaveChannel();
+              });
     }
   }
 
   @Override
   public void onQueueDeleted() {
     ended = true;
+    leaveChannel();
     sim.log("q" + queue.id(), "%s is notified that its queue is deleted", this);
     sim.check(
         sim.isDeleted(queue.id()) || sim.wasExclusive(queue.id()),
@@ -308,6 +366,11 @@ final class SimConsumer implements DeliveryListener {
 
   boolean cancelled() {
     return cancelled;
+  }
+
+  /** Whether it could be sent a message. */
+  boolean isFree() {
+    return isActive() && credit() > 0 && (channel == null || channel.isFree());
   }
 
   long credit() {

@@ -454,6 +454,13 @@ final class Simulation implements AutoCloseable {
     catalog.add(-id);
   }
 
+  /** Whether most consumers share a prefetch. It is not drawn, so other seeds stay as they are. */
+  boolean hasSharedPrefetches() {
+    return mutation == Mutation.NONE
+        ? Set.of(1L, 5L, 6L, 9L).contains(seed % 11)
+        : mutation.isOfSharedPrefetches();
+  }
+
   boolean hasQuota() {
     return features.hasQuota();
   }

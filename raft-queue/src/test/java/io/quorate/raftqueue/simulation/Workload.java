@@ -13,6 +13,7 @@ import io.quorate.raftqueue.api.message.PeekResult;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -40,6 +41,7 @@ final class Workload {
   private final List<PendingRequest> pending = new ArrayList<>();
   private final List<Published> published = new ArrayList<>();
   private final Map<String, Long> counters = new TreeMap<>();
+  private final Map<SimProcess, SimChannel> channels = new IdentityHashMap<>();
   private final boolean requests;
 
   private boolean over;
@@ -193,13 +195,18 @@ final class Workload {
   }
 
   private void consume(SimProcess process, long queue) {
+    boolean shares = sim.hasSharedPrefetches() && !time.oneIn(4);
     SimConsumer consumer =
-        new SimConsumer(sim, process, queue, time.oneIn(sim.features().noAckOneIn()), false);
+        new SimConsumer(
+            sim, process, queue, !shares && time.oneIn(sim.features().noAckOneIn()), false);
     List<SimConsumer> others = consumers.stream().filter(c -> c.queueId() == queue).toList();
     consumers.add(consumer);
     consumer.competeWith(others);
-    // a node itself closes a client whose session another of its clients takes over
-    if (time.oneIn(30)
+    if (shares) {
+      consumer.consumeIn(
+          channels.computeIfAbsent(process, at -> new SimChannel(sim, at)), time.between(0, 2));
+    } else if (time.oneIn(30)
+        // a node itself closes a client whose session another of its clients takes over
         && others.stream().noneMatch(c -> c.mayConsume() && c.process() == process)) {
       consumer.takeOver(time.between(0, 8), others);
     } else {
@@ -441,11 +448,11 @@ final class Workload {
       boolean receives =
           !sim.queueSettings(queue).messageGroups()
               && (!sim.queueSettings(queue).singleActiveConsumer() || activeConsumers(queue) == 1);
-      if (consumer.isActive() && consumer.queueId() == queue && consumer.credit() > 0 && receives) {
+      if (consumer.isFree() && consumer.queueId() == queue && receives) {
         sim.check(
             ready == 0,
             sim.oracle().anyTag(queue, false),
-            "%d messages are ready in queue %d although %s has credit %d; the leader reports %s",
+            "%d messages wait in queue %d although %s is free, with credit %d; the leader reports %s",
             ready,
             queue,
             consumer,
