@@ -39,6 +39,7 @@ import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,6 +77,18 @@ final class ShardScript {
     @Override
     public void onQueueDeleted() {
       events.add(name + " ended by the shard");
+    }
+
+    @Override
+    public void onTimedOut(long timeoutMs) {
+      events.add(name + " ended by its timeout of " + timeoutMs);
+    }
+
+    @Override
+    public void onSlotRequest(int asked, int returned, boolean hasBacklog) {
+      events.add(
+          "%s: asked %d, returned %d%s"
+              .formatted(name, asked, returned, hasBacklog ? ", backlog" : ""));
     }
 
     long[] positions(List<String> bodies) {
@@ -243,6 +256,15 @@ final class ShardScript {
                   outcome("cancel-delayed"));
       case "consume" -> consume(first, words.get(1), words);
       case "grant" -> handle(first).grant(Integer.parseInt(words.get(1)), 0);
+      case "share" -> handle(first).sharePrefetch(Integer.parseInt(words.get(1)));
+      case "slots" ->
+          handle(first)
+              .grantSlots(
+                  (int) number(words, "answered", 0),
+                  Integer.parseInt(words.get(1)),
+                  words.contains("full"));
+      case "drained-nodes" ->
+          shard.drain(words.stream().map(ShardScript::node).collect(Collectors.toSet()));
       case "drain" -> reply("drain " + first, handle(first).drain(), done -> "ok");
       case "cancel" -> reply("cancel " + first, handle(first).cancel(), done -> "ok");
       case "ack" -> ack(receiver(first), words.subList(1, words.size()));

@@ -301,6 +301,18 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
   // ---- ReplicaServices
 
+  private Set<Integer> drained = Set.of();
+
+  void drain(Set<Integer> nodes) {
+    drained = nodes;
+    replica.catalogChanged();
+  }
+
+  @Override
+  public Set<Integer> nodesAboutToStop() {
+    return drained;
+  }
+
   @Override
   public int level() {
     return level;
