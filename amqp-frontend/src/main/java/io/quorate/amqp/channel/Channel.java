@@ -135,8 +135,7 @@ public final class Channel implements ChannelEndpoint {
     acks.flush(false);
     if (state == State.OPEN) {
       publisher.flushConfirms();
-      consumers.credit().grantRequested();
-      consumers.credit().lendSlots();
+      consumers.flush();
     }
   }
 

@@ -107,6 +107,11 @@ final class ConsumerCredit {
     unacked -= consumer.isCounted ? consumer.unacked : 0;
     consumer.isCounted = false;
     requestForLimited();
+    output.requestFlush();
+  }
+
+  void onEnded(Consumer consumer) {
+    limited.remove(consumer);
   }
 
   /** The channel has more room. */
@@ -115,7 +120,6 @@ final class ConsumerCredit {
       limited.forEach(this::request);
       limited.clear();
     }
-    output.requestFlush();
   }
 
   /** Has the consumer's credit calculated at the end of the burst. */

@@ -99,6 +99,13 @@ final class Consumers {
     credit.requestForAll();
   }
 
+  /** At the end of a burst, after the acks: uses the room that the client has. */
+  void flush() {
+    deliveries.deliverParked();
+    credit.grantRequested();
+    credit.lendSlots();
+  }
+
   /** Of new consumers; 0 without a limit. */
   int prefetch() {
     return prefetch;
@@ -262,7 +269,7 @@ final class Consumers {
         && !ReplyQueues.isReplyName(queue)
         && !connection.access().mayReadQueue(queue)) {
       consumer.isRevoked = true;
-      deliveries.requeueParked(consumer);
+      deliveries.onEnded(consumer);
       consumers.remove(consumer.tag);
       end(consumer, () -> {});
       notifyCancelled(consumer);
@@ -295,7 +302,7 @@ final class Consumers {
       consumer.state = Consumer.State.ENDED;
       consumers.remove(consumer.tag);
       consumer.onEnded();
-      deliveries.requeueParked(consumer);
+      deliveries.onEnded(consumer);
       notifyCancelled(consumer);
     }
   }
@@ -351,7 +358,7 @@ final class Consumers {
     consumer.cancel(
         () -> {
           consumer.state = Consumer.State.ENDED;
-          deliveries.requeueParked(consumer);
+          deliveries.onEnded(consumer);
           consumer.giveBack(consumer.unsent, acks);
           output.requestFlush();
         },

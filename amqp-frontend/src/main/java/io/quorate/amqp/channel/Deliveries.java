@@ -129,7 +129,8 @@ final class Deliveries {
         : PropertyEncoder.withHeader(message.getProperties(), DELIVERY_COUNT, (long) deliveryCount);
   }
 
-  private void deliverParked() {
+  /** Acks make room for parked deliveries, and so do slots that return. */
+  void deliverParked() {
     while (!credit.isChannelFull()) {
       Parked next = parked.poll();
       if (next == null) {
@@ -138,7 +139,6 @@ final class Deliveries {
       next.consumer().parked--;
       deliver(next.consumer(), next.delivery());
     }
-    credit.requestForLimited();
   }
 
   /** Registers a message fetched with {@code basic.get} and returns the method to write. */
@@ -229,6 +229,8 @@ final class Deliveries {
 
   private void onAcked() {
     deliverParked();
+    credit.requestForLimited();
+    output.requestFlush();
   }
 
   private UnackedDeliveries.Receiver receiver(Kind kind) {
@@ -264,7 +266,8 @@ final class Deliveries {
   }
 
   /** Requeues parked deliveries of a consumer that has ended. */
-  void requeueParked(Consumer consumer) {
+  void onEnded(Consumer consumer) {
+    credit.onEnded(consumer);
     parked.removeIf(
         next -> {
           if (next.consumer() != consumer) {

@@ -138,7 +138,7 @@ public final class Consumer {
   }
 
   private boolean awaitsSlots() {
-    return slots != null && slots.promised > 0;
+    return slots != null && slots.offered > 0;
   }
 
   /** Whether it gets a small message whatever the memory of its node. */

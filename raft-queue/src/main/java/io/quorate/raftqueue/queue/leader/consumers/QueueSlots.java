@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
  * The consumers of one queue that share their prefetch with consumers of other queues. Only their
  * node knows whether they have room, so each delivery needs a slot from its {@code SharedPrefetch}.
  *
- * <p>When it is such a consumer's turn, a message is <em>promised</em> to it and the node is asked.
- * A promise is only a count: the message stays ready, and whoever receives next gets the first one.
+ * <p>When it is such a consumer's turn, a message is <em>offered</em> to it and the node is asked.
+ * An offer is only a count: the message stays ready, and whoever receives next gets the first one.
  *
- * <p>Invariant: no slot and no promise outlasts {@link #PATIENCE_MS} by much, so neither a silent
+ * <p>Invariant: no slot and no offer outlasts {@link #PATIENCE_MS} by much, so neither a silent
  * node nor a halted queue holds up other consumers.
  */
 public final class QueueSlots {
@@ -30,10 +30,10 @@ public final class QueueSlots {
   /** Those with free slots, in the order of their turns. */
   private final Set<Consumer> holders = new LinkedHashSet<>();
 
-  private long promised;
+  private long offered;
 
-  /** Since when each turn has ended with promises; null if the last one had none. */
-  private @Nullable Long promisingSinceNanos;
+  /** Since when each turn has ended with offers; null if the last one had none. */
+  private @Nullable Long offeringSinceNanos;
 
   void add(Consumer consumer, Slots slots) {
     sharing.put(consumer, slots);
@@ -43,7 +43,7 @@ public final class QueueSlots {
   void remove(Consumer consumer) {
     Slots slots = sharing.remove(consumer);
     if (slots != null) {
-      promised -= slots.promised;
+      offered -= slots.offered;
       holders.remove(consumer);
     }
   }
@@ -54,7 +54,7 @@ public final class QueueSlots {
     if (slots == null) {
       return;
     }
-    endPromises(slots, grant.getAnswered());
+    endOffers(slots, grant.getAnswered());
     if (slots.free == 0) {
       slots.sinceNanos = nowNanos;
     }
@@ -65,11 +65,11 @@ public final class QueueSlots {
     }
   }
 
-  /** The answer to promises that have ended already can come late. */
-  private void endPromises(Slots slots, int count) {
-    int ended = Math.min(count, slots.promised);
-    slots.promised -= ended;
-    promised -= ended;
+  /** The answer to offers that have ended already can come late. */
+  private void endOffers(Slots slots, int count) {
+    int ended = Math.min(count, slots.offered);
+    slots.offered -= ended;
+    offered -= ended;
   }
 
   /** A consumer that has a slot and can receive. It has had its turn, so it comes first. */
@@ -82,29 +82,29 @@ public final class QueueSlots {
     return null;
   }
 
-  /** Whether a consumer can take a promised message now. */
+  /** Whether a consumer can take a offered message now. */
   public boolean isHolder(Consumer consumer) {
     return holders.contains(consumer);
   }
 
-  /** Returns false if the consumer needs no slot, or has one. */
-  public boolean promise(Consumer consumer, long nowNanos) {
+  /** For a consumer that holds no slot. Returns false if it needs none. */
+  public boolean offer(Consumer consumer, long nowNanos) {
     Slots slots = sharing.get(consumer);
-    if (slots == null || slots.free > 0) {
+    if (slots == null) {
       return false;
     }
-    if (slots.promised == 0) {
+    if (slots.offered == 0) {
       slots.sinceNanos = nowNanos;
     }
-    slots.promised++;
+    slots.offered++;
     slots.unasked++;
-    promised++;
+    offered++;
     return true;
   }
 
   /** How many ready messages wait for an answer. */
-  public long promised() {
-    return promised;
+  public long offered() {
+    return offered;
   }
 
   /** Uses a slot, if the consumer needs one. */
@@ -119,7 +119,7 @@ public final class QueueSlots {
   }
 
   /**
-   * Ends a turn of the queue: asks for what was promised, and returns the slots that are left.
+   * Ends a turn of the queue: asks for what was offered, and returns the slots that are left.
    *
    * @param isAboutToDeliver whether the next message only waits for a page or a log entry
    */
@@ -129,13 +129,13 @@ public final class QueueSlots {
           boolean returns = slots.free > 0 && !(isAboutToDeliver && consumer.canReceive());
           // Slots that were of no use must not come again unasked.
           slots.isFull &= !returns;
-          boolean hasBacklog = slots.isFull && readyCount > promised && consumer.wantsMore();
+          boolean hasBacklog = slots.isFull && readyCount > offered && consumer.wantsMore();
           tell(consumer, slots, returns, hasBacklog);
         });
-    if (promised == 0) {
-      promisingSinceNanos = null;
-    } else if (promisingSinceNanos == null) {
-      promisingSinceNanos = nowNanos;
+    if (offered == 0) {
+      offeringSinceNanos = null;
+    } else if (offeringSinceNanos == null) {
+      offeringSinceNanos = nowNanos;
     }
   }
 
@@ -161,16 +161,16 @@ public final class QueueSlots {
 
   /**
    * Whether a request should wait, so that it sees no message that is about to leave. A busy queue
-   * may always have promises, so the wait is bounded.
+   * may always have offers, so the wait is bounded.
    */
   public boolean delaysRequests(long nowNanos) {
-    Long since = promisingSinceNanos;
-    return promised > 0 && since != null && nowNanos - since < PATIENCE_NANOS;
+    Long since = offeringSinceNanos;
+    return offered > 0 && since != null && nowNanos - since < PATIENCE_NANOS;
   }
 
   /** Whether {@link #endOverdue} has to be called after the patience. */
   public boolean areBusy() {
-    return promised > 0 || !holders.isEmpty();
+    return offered > 0 || !holders.isEmpty();
   }
 
   /** Passes over the consumers whose node does not answer, and returns slots that lie unused. */
@@ -178,8 +178,8 @@ public final class QueueSlots {
     sharing.forEach(
         (consumer, slots) -> {
           if (slots.areBusy() && nowNanos - slots.sinceNanos >= PATIENCE_NANOS) {
-            slots.isFull = slots.promised > 0;
-            endPromises(slots, slots.promised);
+            slots.isFull = slots.offered > 0;
+            endOffers(slots, slots.offered);
             tell(consumer, slots, slots.free > 0, false);
           }
         });

@@ -9,9 +9,9 @@ final class Slots {
   int free;
 
   /** Ready messages that wait for the node's answer. */
-  int promised;
+  int offered;
 
-  /** Those of {@link #promised} that the node was not asked for yet. */
+  /** Those of {@link #offered} that the node was not asked for yet. */
   int unasked;
 
   /** Whether the node has no free slot, or does not answer. It says when it has one. */
@@ -23,12 +23,12 @@ final class Slots {
   /** Since when it has had free slots, or has waited for an answer. */
   long sinceNanos;
 
-  /** Whether the consumer can be sent a message, or be promised one. */
+  /** Whether the consumer can be sent a message, or be offered one. */
   boolean allowMore(long credit) {
-    return free > 0 || (!isFull && promised < Math.min(credit, size));
+    return free > 0 || (!isFull && offered < Math.min(credit, size));
   }
 
   boolean areBusy() {
-    return free > 0 || promised > 0;
+    return free > 0 || offered > 0;
   }
 }

@@ -80,7 +80,7 @@ public final class Deliverer {
    * Whether a ready message follows soon: from its page, or after a round trip for room or drops.
    */
   boolean isLoading() {
-    return loading || awaitsGrant() || awaitsSlots() || queue.states.hasTooManyLeaving();
+    return loading || awaitsGrant() || queue.states.hasTooManyLeaving();
   }
 
   private boolean awaitsGrant() {
@@ -170,7 +170,6 @@ public final class Deliverer {
     metShortage = false;
     Dispatch dispatch = queue.dispatch();
     QueueMessages messages = state.messages();
-    QueueSlots slots = queue.consumers().slots();
     while (dispatch.anyCanReceive(queue) || firstGet() != null) {
       long position = dispatch.first(queue, messages);
       if (position == MessageGroups.PAUSED) {
@@ -196,22 +195,6 @@ public final class Deliverer {
         queue.rules.drop(messages, List.of(position), unfit, turn);
         queue.progress++;
         continue;
-      }
-      if (slots != null) {
-        Consumer next =
-            dispatch.anyCanReceive(queue) ? dispatch.choose(queue, messages, position) : null;
-        boolean areAllPromised =
-            slots.promised() >= dispatch.deliverable(queue)
-                && (next == null || !slots.isHolder(next));
-        if (next != null && !areAllPromised && slots.promise(next, queue.context.nanoTime())) {
-          continue;
-        }
-        if (next != null) {
-          queue.consumers().keepTurn(next);
-        }
-        if (areAllPromised) {
-          return false;
-        }
       }
       QueuedMessage message = messages.get(position);
       if (message == null) {
@@ -239,17 +222,26 @@ public final class Deliverer {
             stored.deliveryCount());
   }
 
-  /** False if the message has to wait for the watermark, the catalog or room. */
+  /** Delivers or offers a message. False if it waits for the watermark, the catalog or a node. */
   private boolean deliver(Dispatch dispatch, QueueState state, QueuedMessage message, Turn turn) {
     long position = message.position();
     long size = MessageStore.payload(message.message());
     // A consumer would have had the message before the get came.
     PendingGet get = dispatch.anyCanReceive(queue) ? null : Objects.requireNonNull(firstGet());
+    QueueSlots slots = queue.consumers().slots();
     Consumer consumer;
     if (get == null) {
       consumer = dispatch.choose(queue, state.messages(), position);
       if (consumer == null) {
         return false;
+      }
+      if (slots != null && !slots.isHolder(consumer)) {
+        if (areAllOffered(dispatch)) {
+          queue.consumers().keepTurn(consumer);
+          return false;
+        } else if (slots.offer(consumer, queue.context.nanoTime())) {
+          return true;
+        }
       }
       if (!mayDeliver(state, position, consumer.autoAck(), turn)) {
         // A consumer without acks keeps its turn while the lease is fetched. If messages are rare,
@@ -266,7 +258,8 @@ public final class Deliverer {
       queue.consumers().onDelivered(consumer);
       consumer.inFlightBytes += MessageSize.payload(message.message());
     } else {
-      if (!mayDeliver(state, position, get.autoAck(), turn)
+      if (areAllOffered(dispatch)
+          || !mayDeliver(state, position, get.autoAck(), turn)
           || !takeRoom(get.frontend().room, size, true)) {
         return false;
       }
@@ -339,7 +332,12 @@ public final class Deliverer {
 
   private boolean awaitsSlots() {
     QueueSlots slots = queue.consumers().slots();
-    return slots != null && slots.promised() > 0;
+    return slots != null && slots.offered() > 0;
+  }
+
+  private boolean areAllOffered(Dispatch dispatch) {
+    QueueSlots slots = queue.consumers().slots();
+    return slots != null && slots.offered() > 0 && slots.offered() >= dispatch.deliverable(queue);
   }
 
   /** Whether a request has to wait for the answer of a node that may take ready messages. */
