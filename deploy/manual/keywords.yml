@@ -107,6 +107,7 @@ operations:
 policies:
   "": set create policy pattern
   keys: ha-mode ha-sync-mode policy
+  settings-without-effect: argument ignored unused typo misspelled no effect
   which-value-applies: multiple policies priority precedence operator policy override argument
 priorities:
   "": priority queue x-max-priority

@@ -180,6 +180,8 @@ export interface Queue {
   /** Why its messages stay, or are not kept; empty without a problem. */
   problem: string
   problem_severity?: Severity
+  /** Only in the reply about one queue. Without a policy, the key is an argument. */
+  settings_without_effect?: { key: string; policy?: string; reason: string }[]
   messages: number
   messages_details: Rate
   messages_ready: number

@@ -43,9 +43,6 @@ function settings(queue: QueueFigures) {
 /** The steps that change messages for consumers: an argument comes before a policy. */
 const transformation = (queue?: QueueFigures) => String(queue?.arguments['x-transform'] ?? queue?.effective_policy_definition.transform ?? '')
 
-/** After this time without an ack a consumer seems to be stuck. */
-const STUCK_MS = 60_000
-
 const REASONS: [keyof QueueFigures['dropped'], string][] = [
   ['expired', 'expired'],
   ['over_length', 'over the length limit'],
@@ -179,7 +176,7 @@ export function Queue({ vhost, name, view, me }: { vhost: string; name: string; 
                 ...(isStream ? [{ name: 'Lag', number: true, cell: (one: Consumer) => lag(value, one.arguments['x-stream-offset-now']) }] : []),
                 { name: 'Prefetch', number: true, wide: isStream, cell: (one) => (one.prefetch_count === 0 ? 'no limit' : count(one.prefetch_count)) },
                 { name: 'Unacked', number: true, cell: (one) => count(one.messages_unacknowledged) },
-                { name: 'Oldest for', number: true, wide: isStream, cell: (one) => (one.oldest_unacknowledged_ms === undefined ? '–' : <span class={one.oldest_unacknowledged_ms >= STUCK_MS ? 'warning' : ''}>{duration(one.oldest_unacknowledged_ms / 1000)}</span>) },
+                { name: 'Oldest for', number: true, wide: isStream, cell: (one) => (one.oldest_unacknowledged_ms === undefined ? '–' : duration(one.oldest_unacknowledged_ms / 1000)) },
                 { name: 'Acks', wide: true, cell: (one) => (one.ack_required ? 'by the client' : 'automatic') },
               ]}
             />
@@ -225,6 +222,9 @@ export function Queue({ vhost, name, view, me }: { vhost: string; name: string; 
                 { name: 'From', cell: (one) => one.origin },
               ]}
             />
+            {value.settings_without_effect?.map((one) => (
+              <p key={one.key + ' ' + one.policy} class="warning"><code>{one.key}</code>{one.policy && ` of policy ${one.policy}`} has no effect, because {one.reason}.</p>
+            ))}
           </Section>
         </>
       )}

@@ -297,6 +297,7 @@ class ModuleDirectionTest {
                       // These know the retry pauses that only leaders of level 5 keep.
                       "Validity",
                       "Redeclarations",
+                      "SettingRules",
                       "QueueRules",
                       // These raise the level, or hold a node back until it has risen.
                       "Upgrade",

@@ -569,7 +569,7 @@ class QuorateTest {
                 + "\"oldest_ms\":null,\"time_in_queue\":[]},"
                 + "\"stats_error\":\"\",\"policy\":\"\",\"operator_policy\":\"\",\"problem\":"
                 + "\"No consumer reads the queue. 11 messages wait.\",\"problem_severity\":\"warning\",\"type\":\"classic\",\"stream\":null,"
-                + "\"paused\":false,\"moving_to_shard\":null}");
+                + "\"paused\":false,\"moving_to_shard\":null,\"settings_without_effect\":[]}");
     assertThat(answer.getAsJsonArray("replicas").get(1).toString())
         .isEqualTo(
             "{\"node\":2,\"reachable\":true,\"role\":\"leader\",\"term\":1,\"commit_index\":22,"

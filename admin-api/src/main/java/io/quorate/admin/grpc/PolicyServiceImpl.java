@@ -15,6 +15,7 @@ import io.quorate.admin.v1.SetPolicyResponse;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.problems.UnusedSettings;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -59,6 +60,7 @@ final class PolicyServiceImpl extends PolicyServiceGrpc.PolicyServiceImplBase {
                   done ->
                       SetPolicyResponse.newBuilder()
                           .setQueues(broker.catalog().queuesOf(policy).size())
+                          .addAllWarnings(new UnusedSettings(broker.catalog()).warningsOf(policy))
                           .build(),
                   services.executor());
         });

@@ -43,6 +43,8 @@ import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.message.DeleteCondition;
 import io.quorate.raftqueue.api.problems.QueueProblem;
+import io.quorate.raftqueue.api.problems.UnusedSetting;
+import io.quorate.raftqueue.api.problems.UnusedSettings;
 import io.quorate.raftqueue.api.stats.QueueAges;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.List;
@@ -347,6 +349,13 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
           Queue.Builder shown = found.toBuilder();
           if (view.hasLeader()) {
             shown.setLeader(view.getLeader());
+          }
+          for (UnusedSetting unused : new UnusedSettings(broker.catalog()).of(queue)) {
+            shown
+                .addSettingsWithoutEffectBuilder()
+                .setKey(unused.key())
+                .setPolicy(Objects.requireNonNullElse(unused.policy(), ""))
+                .setReason(unused.reason());
           }
           return GetQueueResponse.newBuilder()
               .setQueue(shown)

@@ -17,6 +17,8 @@ import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.message.DeleteCondition;
+import io.quorate.raftqueue.api.problems.UnusedSetting;
+import io.quorate.raftqueue.api.problems.UnusedSettings;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -39,7 +41,8 @@ record QueueResource(Services services, History history, BulkyCalls lists)
     implements Routes.Resource {
 
   /**
-   * Lists have no consumers and no flows. The name of the record is the released one of its schema.
+   * Lists have no consumers, no flows and no settings without effect. The name of the record is the
+   * released one of its schema.
    */
   record Queue(
       @Json.Inline QueueView queue,
@@ -48,9 +51,14 @@ record QueueResource(Services services, History history, BulkyCalls lists)
       @Nullable String exclusiveConsumerTag,
       @Nullable Map<String, Integer> readers,
       @Nullable List<FlowFields.FlowStats> incoming,
-      @Nullable List<FlowFields.FlowStats> deliveries) {
+      @Nullable List<FlowFields.FlowStats> deliveries,
+      @Nullable List<UnusedSetting> settingsWithoutEffect) {
 
-    static Queue of(QueueView queue, List<ConsumerView> consumers, FlowFields flows) {
+    static Queue of(
+        QueueView queue,
+        List<ConsumerView> consumers,
+        FlowFields flows,
+        List<UnusedSetting> unused) {
       return new Queue(
           queue,
           consumers,
@@ -58,7 +66,8 @@ record QueueResource(Services services, History history, BulkyCalls lists)
           tag(consumers, ConsumerView::exclusive),
           queue.type().equals("stream") ? readers(queue, consumers) : null,
           flows.routedByExchange(),
-          flows.deliveredByChannel());
+          flows.deliveredByChannel(),
+          unused);
     }
 
     /** The consumers of a stream, by their node. */
@@ -203,6 +212,10 @@ record QueueResource(Services services, History history, BulkyCalls lists)
   private CompletableFuture<Queue> get(Call call, QueueDefinition queue, QueueView.Factory views) {
     CompletableFuture<FlowFields> flows =
         FlowFields.of(call, queue.vhost(), all -> all.ofQueue(queue), "incoming", "deliveries");
+    List<UnusedSetting> unused =
+        call.wants("settings_without_effect")
+            ? new UnusedSettings(call.catalog()).of(queue)
+            : List.of();
     return services
         .stats()
         .of(List.of(queue), call.statsMs())
@@ -210,7 +223,8 @@ record QueueResource(Services services, History history, BulkyCalls lists)
         .thenCompose(
             one ->
                 consumers(call, one)
-                    .thenCombine(flows, (all, own) -> Queue.of(views.describe(one), all, own)));
+                    .thenCombine(
+                        flows, (all, own) -> Queue.of(views.describe(one), all, own, unused)));
   }
 
   /** Autoscalers ask for a queue every few seconds: consumers are listed only if that is needed. */

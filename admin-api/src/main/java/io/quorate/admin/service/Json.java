@@ -11,6 +11,8 @@ import com.google.gson.JsonPrimitive;
 import com.google.gson.ToNumberPolicy;
 import com.google.gson.annotations.SerializedName;
 import com.google.gson.reflect.TypeToken;
+import com.google.gson.stream.JsonReader;
+import java.io.IOException;
 import java.io.Reader;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -57,14 +60,21 @@ public final class Json {
         }
       };
 
-  /** Numbers in tables keep their digits. */
+  private static final Pattern INTEGER = Pattern.compile("-?[0-9]{1,18}");
+
   private static final Gson READER =
       new GsonBuilder()
           .setFieldNamingPolicy(FieldNamingPolicy.LOWER_CASE_WITH_UNDERSCORES)
-          .setObjectToNumberStrategy(ToNumberPolicy.LAZILY_PARSED_NUMBER)
+          .setObjectToNumberStrategy(Json::readNumber)
           .create();
 
   private Json() {}
+
+  /** A number in a table keeps its digits, and an integer stays one, as on the node that had it. */
+  private static Number readNumber(JsonReader in) throws IOException {
+    Number number = ToNumberPolicy.LAZILY_PARSED_NUMBER.readNumber(in);
+    return INTEGER.matcher(number.toString()).matches() ? Long.valueOf(number.longValue()) : number;
+  }
 
   /**
    * An object.
@@ -115,6 +125,7 @@ public final class Json {
   private static boolean isOwn(Record record) {
     String type = record.getClass().getName();
     return type.startsWith("io.quorate.admin.")
+        || type.startsWith("io.quorate.raftqueue.api.problems.")
         || type.startsWith("io.quorate.raftqueue.api.records.")
         || type.startsWith("io.quorate.raftqueue.api.stats.");
   }

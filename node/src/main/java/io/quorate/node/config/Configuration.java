@@ -7,6 +7,7 @@ import io.quorate.node.config.rabbitmq.Translation;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
+import io.quorate.raftqueue.settings.Suggestions;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -4,6 +4,7 @@ import io.quorate.node.config.rabbitmq.RabbitMqConfiguration;
 import io.quorate.raftqueue.api.system.TextFile;
 import io.quorate.raftqueue.settings.FormerName;
 import io.quorate.raftqueue.settings.Setting;
+import io.quorate.raftqueue.settings.Suggestions;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;

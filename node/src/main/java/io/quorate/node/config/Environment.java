@@ -1,6 +1,7 @@
 package io.quorate.node.config;
 
 import io.quorate.raftqueue.settings.Setting;
+import io.quorate.raftqueue.settings.Suggestions;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;

@@ -90,6 +90,7 @@ final class PolicyCommand extends CommandGroup {
         reply,
         "policy %s is set%s in virtual host '%s'%s"
             .formatted(name, matches, vhost.name, Quorate.onlyPlanned(plan)));
+    reply.getWarningsList().forEach(root::printNote);
   }
 
   private PolicySetting parse(String setting) {

@@ -4,6 +4,7 @@ import io.quorate.admin.v1.GetQueueResponse;
 import io.quorate.admin.v1.Queue;
 import io.quorate.admin.v1.QueueStats;
 import io.quorate.admin.v1.StreamStats;
+import io.quorate.admin.v1.UnusedSetting;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;
@@ -73,6 +74,11 @@ final class QueueText {
     }
     if (!queue.getProblem().isEmpty()) {
       out.println("Problem:   " + Table.printable(queue.getProblem()));
+    }
+    for (UnusedSetting unused : queue.getSettingsWithoutEffectList()) {
+      String origin = unused.getPolicy().isEmpty() ? "" : " of policy '" + unused.getPolicy() + "'";
+      String text = unused.getKey() + origin + " has no effect, because " + unused.getReason();
+      out.println("Unused:    " + Table.printable(text));
     }
     if (queue.hasStream()) {
       printStream(queue.getStats(), queue.getStream(), out);

@@ -17,6 +17,8 @@ import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.problems.QueueProblems;
+import io.quorate.raftqueue.api.problems.UnusedSetting;
+import io.quorate.raftqueue.api.problems.UnusedSettings;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -42,6 +44,7 @@ final class Checklist {
       Map<Integer, Boolean> scraped,
       List<ChannelView> unconfirmed,
       List<ConsumerView> autoAcking,
+      List<ConsumerView> withUnusedTimeout,
       boolean hasBackup) {}
 
   private static final List<String> NOT_CHECKED =
@@ -52,6 +55,7 @@ final class Checklist {
           "that a backup can be restored");
 
   private static final int MAX_NAMES = 5;
+  private static final int MAX_UNUSED_SETTINGS = 20;
 
   private final Catalog catalog;
   private final Facts facts;
@@ -69,6 +73,7 @@ final class Checklist {
     checkAccess();
     checkClients();
     checkLimits();
+    checkUnusedSettings();
     checkRoutine();
     findings.sort(
         Comparator.comparing(one -> Severity.valueOf(one.severity().toUpperCase(Locale.ROOT))));
@@ -217,6 +222,37 @@ final class Checklist {
     }
     QueueSettings intended = QueueProblems.intendedSettings(catalog, queue);
     return intended.limitsLength() && intended.overflow() == QueueSettings.Overflow.DROP_HEAD;
+  }
+
+  /** The queues work, so it is only information. A mistake is rare, and therefore comes first. */
+  private void checkUnusedSettings() {
+    UnusedSettings unused = new UnusedSettings(catalog);
+    Map<UnusedSetting, List<String>> queues = new LinkedHashMap<>();
+    for (QueueDefinition queue : catalog.queues()) {
+      unused
+          .of(queue)
+          .forEach(one -> queues.computeIfAbsent(one, none -> new ArrayList<>()).add(name(queue)));
+    }
+    queues.entrySet().stream()
+        .sorted(Comparator.comparingInt(entry -> entry.getValue().size()))
+        .limit(MAX_UNUSED_SETTINGS)
+        .forEach(
+            entry ->
+                addFor(
+                    entry.getValue().stream(),
+                    "setting_without_effect",
+                    Severity.INFO,
+                    "%s has no effect in these queues, because %s"
+                        .formatted(entry.getKey().subject(), entry.getKey().reason()),
+                    "Correct or remove it. 'quorate queue show' lists all such settings of a queue."));
+    addFor(
+        facts.withUnusedTimeout().stream()
+            .map(one -> "'%s' in '%s'".formatted(one.queue().name(), one.queue().vhost())),
+        "consumer_timeout_without_effect",
+        Severity.INFO,
+        "consumers of these queues pass an x-consumer-timeout that has no effect, because it is no"
+            + " integer of at least 0, or because they read a stream",
+        "Pass the milliseconds as an integer, or leave the argument out.");
   }
 
   private void checkRoutine() {

@@ -10,7 +10,9 @@ import io.quorate.admin.service.Services;
 import io.quorate.admin.service.settings.ClusterConfiguration;
 import io.quorate.admin.service.settings.ClusterConfiguration.SettingsView;
 import io.quorate.admin.v1.GetStatusResponse;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.message.ConsumerOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -58,8 +60,11 @@ public record Doctor(Services services, UserDefinition user, long waitMs) {
         services.clients().channels(user, Doctor::publishesWithoutConfirms, waitMs);
     CompletableFuture<List<ConsumerView>> autoAcking =
         services.clients().consumers(user, consumer -> !consumer.ackRequired(), waitMs);
+    CompletableFuture<List<ConsumerView>> withUnusedTimeout =
+        services.clients().consumers(user, this::hasUnusedTimeout, waitMs);
     CompletableFuture<Boolean> hasBackup = hasRecentBackup();
-    return CompletableFuture.allOf(status, settings, scraped, unconfirmed, autoAcking, hasBackup)
+    return CompletableFuture.allOf(
+            status, settings, scraped, unconfirmed, autoAcking, withUnusedTimeout, hasBackup)
         .thenApplyAsync(
             done ->
                 new Checklist(
@@ -70,6 +75,7 @@ public record Doctor(Services services, UserDefinition user, long waitMs) {
                             scraped.join(),
                             unconfirmed.join(),
                             autoAcking.join(),
+                            withUnusedTimeout.join(),
                             hasBackup.join()))
                     .examine(),
             services.executor());
@@ -82,6 +88,17 @@ public record Doctor(Services services, UserDefinition user, long waitMs) {
         && counts != null
         && counts.get("publish") instanceof Number published
         && published.longValue() > 0;
+  }
+
+  private boolean hasUnusedTimeout(ConsumerView consumer) {
+    Object given = consumer.arguments().get(ConsumerOptions.TIMEOUT_ARGUMENT);
+    if (given == null || (given instanceof Number ms && ms.doubleValue() == 0)) {
+      return false;
+    }
+    QueueDefinition queue =
+        services.catalog().queue(consumer.queue().vhost(), consumer.queue().name());
+    return ConsumerOptions.timeoutMs(consumer.arguments()) == 0
+        || (queue != null && queue.isStream());
   }
 
   private CompletableFuture<Boolean> hasRecentBackup() {

@@ -1,5 +1,6 @@
 /**
- * Decides what is wrong with a queue. The command line, the console and the alerts all ask here.
+ * Decides what is wrong with a queue, and which of its settings have no effect. The command line,
+ * the console and the alerts all ask here.
  */
 @NullMarked
 package io.quorate.raftqueue.api.problems;

@@ -1,4 +1,4 @@
-package io.quorate.node.config;
+package io.quorate.raftqueue.settings;
 
 import java.util.Collection;
 import java.util.Comparator;

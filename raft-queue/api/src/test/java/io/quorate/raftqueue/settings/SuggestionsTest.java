@@ -1,4 +1,4 @@
-package io.quorate.node.config;
+package io.quorate.raftqueue.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

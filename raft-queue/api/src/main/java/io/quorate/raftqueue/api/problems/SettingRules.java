@@ -1,0 +1,361 @@
+package io.quorate.raftqueue.api.problems;
+
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.FieldValues;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueArgument;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.QueueType;
+import io.quorate.raftqueue.api.catalog.RetryCounts;
+import io.quorate.raftqueue.api.catalog.RetryPauses;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.cluster.Release;
+import io.quorate.raftqueue.settings.Suggestions;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the arguments of one queue, and the keys of its two policies, that have no effect. */
+final class SettingRules {
+
+  /** A declaration can have thousands of arguments. */
+  private static final int MAX_ARGUMENTS = 100;
+
+  private static final String ONLY_RABBITMQ = "it only tunes RabbitMQ";
+
+  private static final List<String> LABELS =
+      Arrays.stream(QueueArgument.values()).map(QueueArgument::label).toList();
+
+  /** A migration and federation mark their queues with arguments that begin so. */
+  private static final List<String> OWN_MARKS = List.of("x-migration-", "x-internal-");
+
+  private static final String ALTERNATE = "alternate-exchange";
+
+  private static final Set<String> OF_POLICIES_ONLY =
+      Set.of(PolicyDefinition.HISTORY_STREAM, PolicyDefinition.TRASH);
+
+  private final Catalog catalog;
+  private final QueueDefinition queue;
+  private final @Nullable PolicyDefinition policy;
+  private final @Nullable PolicyDefinition operator;
+  private final QueueSettings settings;
+
+  SettingRules(
+      Catalog catalog,
+      QueueDefinition queue,
+      @Nullable PolicyDefinition policy,
+      @Nullable PolicyDefinition operator) {
+    this.catalog = catalog;
+    this.queue = queue;
+    this.policy = policy;
+    this.operator = operator;
+    VhostDefinition vhost = catalog.vhost(queue.vhost());
+    this.settings =
+        QueueSettings.of(
+            queue.arguments(),
+            keysOf(policy),
+            keysOf(operator),
+            vhost == null ? RetryCounts.ALL : vhost.retryCounts());
+  }
+
+  private static Map<String, Object> keysOf(@Nullable PolicyDefinition policy) {
+    return policy == null ? Map.of() : policy.settings();
+  }
+
+  List<UnusedSetting> ofArguments() {
+    List<UnusedSetting> found = new ArrayList<>();
+    for (String name : queue.arguments().keySet().stream().sorted().limit(MAX_ARGUMENTS).toList()) {
+      QueueArgument row = QueueArgument.find(name);
+      String reason = row == null ? whyUnknown(name) : whyArgument(row);
+      if (reason != null) {
+        found.add(new UnusedSetting(name, null, reason));
+      }
+    }
+    return found;
+  }
+
+  List<UnusedSetting> ofPolicy(boolean isOperator) {
+    PolicyDefinition source = isOperator ? operator : policy;
+    List<UnusedSetting> found = new ArrayList<>();
+    if (source != null) {
+      new TreeMap<>(source.settings())
+          .forEach(
+              (key, value) -> {
+                String reason = whyKey(source, key, value);
+                if (reason != null) {
+                  found.add(new UnusedSetting(key, source.name(), reason));
+                }
+              });
+    }
+    return found;
+  }
+
+  // ---- names
+
+  /** An application may keep notes of its own in arguments whose names lack the {@code x-}. */
+  private @Nullable String whyUnknown(String name) {
+    if (queue.role() != QueueRole.ORDINARY || OWN_MARKS.stream().anyMatch(name::startsWith)) {
+      return null;
+    }
+    String plain = name.toLowerCase(Locale.ROOT).replace('_', '-');
+    boolean hasPrefix = plain.startsWith("x-");
+    String key = hasPrefix ? plain.substring(2) : plain;
+    if (isTuning(key)) {
+      return ONLY_RABBITMQ;
+    } else if (OF_POLICIES_ONLY.contains(key)) {
+      return "only a policy can set " + key;
+    }
+    String unknown = "queues have no such argument";
+    return Suggestions.nearest("x-" + key, LABELS)
+        .map(label -> "%s (did you mean %s?)".formatted(unknown, label))
+        .orElse(hasPrefix ? unknown : null);
+  }
+
+  static boolean isOfExchanges(String key) {
+    return key.equals(ALTERNATE) || PolicyDefinition.OF_FEDERATION.contains(key);
+  }
+
+  private static boolean isTuning(String key) {
+    return PolicyDefinition.WITHOUT_EFFECT.contains(key)
+        || PolicyDefinition.OF_MISSING_FEATURES.contains(key);
+  }
+
+  private @Nullable String whyKey(PolicyDefinition source, String key, Object value) {
+    if (isTuning(key)) {
+      return ONLY_RABBITMQ;
+    } else if (key.equals(ALTERNATE)) {
+      return source.appliesTo().equals("all") ? null : "only exchanges have it";
+    } else if (key.equals(PolicyDefinition.HISTORY_STREAM)) {
+      QueueDefinition stream = catalog.queue(queue.vhost(), String.valueOf(value));
+      return stream != null && stream.isStream() ? null : "there is no stream '" + value + "'";
+    }
+    QueueArgument row = QueueArgument.find("x-" + key);
+    if (row == null) {
+      return null;
+    }
+    String reason = whyNotInForce(row, value);
+    // An operator policy is a cap, which is meant to leave lower limits alone.
+    return reason != null || source.operator() ? reason : whyOverridden(row, value, false);
+  }
+
+  // ---- values
+
+  private @Nullable String whyArgument(QueueArgument row) {
+    Object value = queue.arguments().get(row.label());
+    if (isInvalid(row, value)) {
+      return "its value is not " + row.validValues().text();
+    }
+    String reason = whyNotInForce(row, value);
+    return reason != null ? reason : whyOverridden(row, value, true);
+  }
+
+  /** RabbitMQ, or an earlier release, accepts any value for these arguments. */
+  private boolean isInvalid(QueueArgument row, @Nullable Object value) {
+    QueueSettings alone = QueueSettings.of(only(row.label(), value), Map.of(), Map.of());
+    long number = value instanceof Number given ? given.longValue() : 0;
+    return switch (row) {
+      case CONSUMER_TIMEOUT ->
+          alone.consumerTimeout() == QueueSettings.UNLIMITED
+              && !(FieldValues.isInteger(value) && number == 0);
+      case DELIVERY_LIMIT ->
+          alone.deliveryLimit() == QueueSettings.UNLIMITED && !FieldValues.isInteger(value);
+      case RETRY_MULTIPLIER, RETRY_JITTER -> row.validValues().fraction(value) == null;
+      case MAX_DELIVERY_RATE -> alone.deliveryIntervalNanos() == 0;
+      default -> false;
+    };
+  }
+
+  private static Map<String, Object> only(String name, @Nullable Object value) {
+    return value == null ? Map.of() : Map.of(name, value);
+  }
+
+  /** Why a setting does nothing, whichever source it comes from. */
+  private @Nullable String whyNotInForce(QueueArgument row, @Nullable Object value) {
+    return switch (row) {
+      case MODE,
+          VERSION,
+          MAX_IN_MEMORY_LENGTH,
+          MAX_IN_MEMORY_BYTES,
+          MASTER_LOCATOR,
+          INITIAL_GROUP_SIZE,
+          TARGET_GROUP_SIZE,
+          MAX_SEGMENT_SIZE,
+          INITIAL_CLUSTER_SIZE ->
+          ONLY_RABBITMQ;
+      case LEADER_LOCATOR -> unless(queue.ref().replicated(), "the queue is not replicated");
+      case CONSUMER_TIMEOUT -> unless(!queue.isStream(), "the readers of a stream have no timeout");
+      case OVERFLOW -> whyNoOverflow(value);
+      case RETRY_TYPE, RETRY_MIN, RETRY_MAX, RETRY_MULTIPLIER, RETRY_JITTER -> {
+        String reason = "disabled".equals(value) ? null : whyNoPauses();
+        yield reason != null ? reason : whyNotInPauses(row, value);
+      }
+      case DEAD_LETTER_EXCHANGE -> whyNoDeadLetters(value);
+      case DEAD_LETTER_ROUTING_KEY, DEAD_LETTER_STRATEGY ->
+          unless(settings.deadLetterExchange() != null, "the queue has no dead-letter-exchange");
+      case MESSAGE_GROUPS -> whyNoGroups();
+      case DEDUPLICATION_HEADER -> whyNoDeduplication();
+      case CACHE_SIZE, CACHE_TTL ->
+          // The queue's window also holds the keys that come through a deduplicating exchange.
+          isBehindDeduplicatingExchange() ? null : whyNoDeduplication();
+      default -> null;
+    };
+  }
+
+  private static @Nullable String unless(boolean hasEffect, String reason) {
+    return hasEffect ? null : reason;
+  }
+
+  private @Nullable String whyNoOverflow(@Nullable Object value) {
+    if (!settings.limitsLength()) {
+      return "the queue has neither max-length nor max-length-bytes";
+    }
+    boolean lacksExchange =
+        "reject-publish-dlx".equals(value)
+            && settings.overflow() == QueueSettings.Overflow.REJECT_PUBLISH_DLX
+            && !settings.deadLettersRefused();
+    return unless(
+        !lacksExchange, "the queue has no dead-letter-exchange, so it acts as reject-publish");
+  }
+
+  private @Nullable String whyNoPauses() {
+    if (!isSet(QueueArgument.RETRY_TYPE)) {
+      return "the queue has no delayed-retry-type";
+    } else if (!isSet(QueueArgument.RETRY_MIN)) {
+      return "the queue has no delayed-retry-min";
+    } else if (settings.retryPauses().equals(RetryPauses.NONE)) {
+      return "delayed-retry-type is 'disabled'";
+    } else if (settings.messageGroups() && catalog.membership().level() < Release.LEVEL_5) {
+      return "message groups wait for retries only after 'quorate cluster upgrade'";
+    }
+    // If only failures count, the other requeues still lead to retries.
+    boolean hasRetries = settings.deliveryLimit() > 0 || settings.retryCounts() != RetryCounts.ALL;
+    return unless(hasRetries, "a delivery-limit of 0 allows no retry");
+  }
+
+  private @Nullable String whyNotInPauses(QueueArgument row, @Nullable Object value) {
+    RetryPauses pauses = settings.retryPauses();
+    return switch (row) {
+      case RETRY_TYPE ->
+          unless(
+              settings.retryCounts() != RetryCounts.ALL
+                  || !("failed".equals(value) || "returned".equals(value)),
+              "the virtual host counts all requeues (retry-counts), so it acts as 'all'");
+      case RETRY_MIN -> unless(pauses.minMs() <= pauses.maxMs(), "delayed-retry-max is lower");
+      case RETRY_MULTIPLIER, RETRY_JITTER ->
+          unless(pauses.minMs() < pauses.maxMs(), "every pause is as long as delayed-retry-max");
+      default -> null;
+    };
+  }
+
+  /** With a single active consumer, groups still keep their order around a retry. */
+  private @Nullable String whyNoGroups() {
+    if (!settings.messageGroups()
+        || !settings.singleActiveConsumer()
+        || !settings.retryPauses().equals(RetryPauses.NONE)) {
+      return null;
+    }
+    return "the single active consumer gets the messages of all groups"
+        + (queue.queueType() == QueueType.QUORUM ? ", so it only turns priorities off" : "");
+  }
+
+  private @Nullable String whyNoDeadLetters(@Nullable Object value) {
+    String exchange = settings.deadLetterExchange();
+    boolean isMissing =
+        exchange != null
+            && exchange.equals(value)
+            && !exchange.isEmpty()
+            && catalog.exchange(queue.vhost(), exchange) == null;
+    return unless(!isMissing, "there is no exchange '" + exchange + "'");
+  }
+
+  private @Nullable String whyNoDeduplication() {
+    return unless(settings.deduplicationHeader() != null, "message-deduplication is not true");
+  }
+
+  private boolean isBehindDeduplicatingExchange() {
+    String vhost = queue.vhost();
+    Set<String> seen = new HashSet<>();
+    Deque<BindingDefinition> next = new ArrayDeque<>(catalog.bindings(queue));
+    while (!next.isEmpty()) {
+      String source = next.remove().source();
+      if (catalog.deduplicationId(vhost, source) >= 0) {
+        return true;
+      } else if (seen.add(source)) {
+        next.addAll(catalog.bindingsTo(vhost, source));
+      }
+    }
+    return false;
+  }
+
+  // ---- sources
+
+  /** The values of the argument, the policy and the operator policy, as far as they are set. */
+  private Stream<Object> valuesOf(QueueArgument row) {
+    return Stream.of(
+            queue.arguments().get(row.label()),
+            keysOf(policy).get(row.policyKey()),
+            keysOf(operator).get(row.policyKey()))
+        .filter(Objects::nonNull);
+  }
+
+  private boolean isSet(QueueArgument row) {
+    return valuesOf(row).findAny().isPresent();
+  }
+
+  /** A value has lost if no other source has it, and the queue would be the same without it. */
+  private @Nullable String whyOverridden(
+      QueueArgument row, @Nullable Object value, boolean isArgument) {
+    String text = String.valueOf(value); // an integer has several types
+    if (!row.isPolicyKey(false)
+        || valuesOf(row).count() < 2
+        || valuesOf(row).filter(one -> one.toString().equals(text)).count() > 1
+        || !without(row, isArgument, !isArgument, false).equals(settings)) {
+      return null;
+    }
+    boolean isCapped =
+        keysOf(operator).containsKey(row.policyKey())
+            && (valuesOf(row).count() == 2
+                || !without(row, isArgument, !isArgument, true).equals(settings));
+    String winner;
+    if (isCapped && operator != null) {
+      winner = "operator policy '" + operator.name() + "'";
+    } else if (isArgument && policy != null) {
+      winner = "policy '" + policy.name() + "'";
+    } else {
+      winner = "the argument " + row.label();
+    }
+    return winner + " has the value that applies";
+  }
+
+  /** The settings of the queue if some of the sources lacked a row. */
+  private QueueSettings without(
+      QueueArgument row, boolean inArguments, boolean inPolicy, boolean inOperator) {
+    return QueueSettings.of(
+        without(queue.arguments(), row.label(), inArguments),
+        without(keysOf(policy), row.policyKey(), inPolicy),
+        without(keysOf(operator), row.policyKey(), inOperator),
+        settings.retryCounts());
+  }
+
+  private static Map<String, Object> without(Map<String, Object> all, String key, boolean lacks) {
+    Map<String, Object> rest = new HashMap<>(all);
+    if (lacks) {
+      rest.remove(key);
+    }
+    return rest;
+  }
+}
