@@ -129,6 +129,11 @@ tests:
 
       - {series: 'quorate_queue_ready{job="slow", instance="a", vhost="/", queue="orders"}', values: 0+100x120}
       - {series: 'quorate_queue_problem{job="slow", instance="a", vhost="/", queue="orders", kind="growing"}', values: 1x110 stale _ 1x7}
+      - {series: 'quorate_queue_ready{job="paced", instance="a", vhost="/", queue="orders"}', values: 0+100x120}
+      - {series: 'quorate_queue_problem{job="paced", instance="a", vhost="/", queue="orders", kind="held_back"}', values: 1x120}
+      - {series: 'quorate_queue_problem{job="healthy", instance="a", vhost="/", queue="once", kind="consumer_timeout"}', values: _x115 1x5}
+      - {series: 'quorate_queue_problem{job="hanging", instance="a", vhost="/", queue="orders", kind="consumer_timeout"}', values: 1x120}
+      - {series: 'quorate_queue_problem{job="letters", instance="a", vhost="/", queue="orders", kind="dead_letters_wait"}', values: 1x120}
       - {series: 'quorate_queue_problem{job="old", instance="a", vhost="/", queue="orders", kind="old_messages"}', values: 1x120}
       - {series: 'quorate_shard_messages_left_total{job="poison", instance="a", shard="0", reason="delivery_limit"}', values: 0x115 1x4}
       - {series: 'quorate_messages_dropped_total{job="unconfirmed", instance="a", reason="queue-refused"}', values: 0x115 1x4}
@@ -141,6 +146,9 @@ tests:
         eval_time: 2h
         exp_samples:
           - {labels: '{job="slow", alertname="QuorateQueueGrows"}', value: 1}
+          - {labels: '{job="paced", alertname="QuorateQueueGrows"}', value: 1}
+          - {labels: '{job="hanging", alertname="QuorateConsumersHang"}', value: 1}
+          - {labels: '{job="letters", alertname="QuorateDeadLettersWait"}', value: 1}
           - {labels: '{job="old", alertname="QuorateOldMessages"}', value: 1}
           - {labels: '{job="poison", alertname="QuorateMessagesDropped"}', value: 1}
           - {labels: '{job="unconfirmed", alertname="QuorateMessagesDropped"}', value: 1}

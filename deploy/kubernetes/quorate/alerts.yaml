@@ -239,13 +239,32 @@ groups:
       - alert: QuorateQueueGrows
         expr: |
           max by (job, vhost, queue) (quorate_queue_ready) > max by (job, vhost, queue) (quorate_queue_ready offset 15m)
-          and max by (job, vhost, queue) (max_over_time(quorate_queue_problem{kind=~"growing|requeuing|consumer_stuck|unacked_limit"}[5m]))
+          and max by (job, vhost, queue) (max_over_time(quorate_queue_problem{kind=~"growing|held_back|requeuing|consumer_stuck|consumer_timeout|unacked_limit"}[5m]))
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: queue {{ $labels.queue }} in {{ $labels.vhost }} grows although it has consumers."
           description: >-
-            "quorate queue show" says whether the consumers are too slow, are stuck or requeue what they get, and who fills the queue.
+            "quorate queue show" names the cause, such as slow consumers or the queue's delivery rate, and says who fills the queue.
+
+      - alert: QuorateConsumersHang
+        # A single timeout is a problem for five minutes, so it takes several.
+        expr: max by (job, vhost, queue, kind) (quorate_queue_problem{kind=~"consumer_stuck|consumer_timeout"})
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: consumers of queue {{ $labels.queue }} in {{ $labels.vhost }} do not finish their messages ({{ $labels.kind }})."
+          description: >-
+            "quorate consumer list" shows how long each consumer has had its oldest message. Repair a consumer that hangs, or give the queue a
+            consumer-timeout above its longest job.
+
+      - alert: QuorateDeadLettersWait
+        expr: max by (job, vhost, queue) (quorate_queue_problem{kind="dead_letters_wait"})
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: no queue takes the dead letters of queue {{ $labels.queue }} in {{ $labels.vhost }}."
+          description: Bind a queue to its dead-letter exchange, or make room in that queue (docs/dead-letters.md).
 
       - alert: QuorateOldMessages
         expr: max by (job, vhost, queue) (quorate_queue_problem{kind="old_messages"})

@@ -75,6 +75,21 @@ class HealthyDayTest extends ThreeNodeFixture {
   }
 
   @Test
+  void aConsumerThatExceedsItsTimeoutIsNamed() throws Exception {
+    declare("late.jobs", Map.of("x-consumer-timeout", 200), numbers(1));
+    connection.createChannel().basicConsume("late.jobs", false, (tag, job) -> {}, tag -> {});
+    // A queue without a consumer would come to rest, and forget the timeout.
+    Channel prompt = connection.createChannel();
+    prompt.basicConsume("late.jobs", true, Map.of("x-priority", -1), (tag, job) -> {}, tag -> {});
+
+    awaitAsserted(
+        () ->
+            assertThat(quorate.succeed("queue show late.jobs"))
+                .contains("Problem: Consumers have exceeded their timeout of 200 ms once"));
+    prompt.close();
+  }
+
+  @Test
   void aDrainedNodeIsANoticeAndGetsNoNewClients() throws Exception {
     quorate.succeed("node drain 2");
     try {

@@ -20,6 +20,7 @@ import io.quorate.raftqueue.api.message.PeekResult;
 import io.quorate.raftqueue.api.stats.QueueAges;
 import io.quorate.raftqueue.api.stats.QueueDetails;
 import io.quorate.raftqueue.api.stats.QueueStats;
+import io.quorate.raftqueue.api.stats.QueueWaits;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -174,7 +175,20 @@ public final class QueueRequests {
             details.getOldestAtMs(),
             details.getOldestMs(),
             details.getTimeCountsList(),
-            details.getTimeSumMs()));
+            details.getTimeSumMs()),
+        waits(details.getWaits()));
+  }
+
+  private static QueueWaits waits(io.quorate.link.v1.QueueWaits waits) {
+    return new QueueWaits(
+        waits.getLooping(),
+        waits.getRetried(),
+        waits.getDelayedPerSecond(),
+        waits.getOldestDelayMs(),
+        waits.getAllowedMs(),
+        waits.getAreLettersHeldUp(),
+        new QueueWaits.Timeouts(
+            waits.getTimeouts(), waits.getTimeoutMs(), waits.getSinceTimeoutMs()));
   }
 
   private static QueueStats.Dropped.Rates dropped(List<Double> byReason) {

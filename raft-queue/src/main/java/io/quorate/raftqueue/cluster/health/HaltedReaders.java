@@ -21,7 +21,7 @@ import java.util.function.Function;
  * thread at a time calls {@link #tick}, every second; all else is thread-safe.
  */
 public final class HaltedReaders implements Problem.Source {
-  /** As long as the consumer of a queue may be idle while messages wait. */
+  /** A reader has no timeout that could say how long its work may take. */
   static final int STUCK_TICKS = 20;
 
   private static final int MAX_NAMED = 5;

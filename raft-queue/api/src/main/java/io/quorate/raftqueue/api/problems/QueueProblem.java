@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A reason why the messages of a queue stay there, or why it does not keep them.
  *
- * @param text one or two sentences
+ * @param text a few sentences
  */
 public record QueueProblem(Kind kind, String text) {
 
@@ -21,8 +21,11 @@ public record QueueProblem(Kind kind, String text) {
     UNACKED_LIMIT(Severity.WARNING),
     REQUEUING(Severity.WARNING),
     CONSUMER_STUCK(Severity.WARNING),
+    CONSUMER_TIMEOUT(Severity.WARNING),
     GROWING(Severity.WARNING),
+    HELD_BACK(Severity.WARNING),
     OLD_MESSAGES(Severity.WARNING),
+    DEAD_LETTERS_WAIT(Severity.WARNING),
     DROPPING(Severity.WARNING),
     REFUSING(Severity.WARNING);
 

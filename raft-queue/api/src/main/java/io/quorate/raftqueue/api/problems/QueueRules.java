@@ -1,10 +1,15 @@
 package io.quorate.raftqueue.api.problems;
 
+import static io.quorate.raftqueue.api.problems.Numbers.duration;
+import static io.quorate.raftqueue.api.problems.Numbers.perSecond;
+import static io.quorate.raftqueue.api.problems.Numbers.waiting;
+
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.problems.QueueProblem.Kind;
 import io.quorate.raftqueue.api.stats.MessageEvent;
 import io.quorate.raftqueue.api.stats.QueueDetails;
 import io.quorate.raftqueue.api.stats.QueueStats;
+import io.quorate.raftqueue.api.stats.QueueWaits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -28,11 +33,8 @@ record QueueRules(
     Supplier<QueueSettings> intended,
     BooleanSupplier getsDeadLetters) {
 
-  /** A consumer may work for so long before it acks a message. */
-  private static final long SLOW_MS = TimeUnit.SECONDS.toMillis(60);
-
-  /** The same while other messages wait and none is acknowledged. */
-  private static final long IDLE_MS = TimeUnit.SECONDS.toMillis(20);
+  /** RabbitMQ's default timeout, so the jobs of programs that set no timeout are shorter. */
+  private static final long LONG_JOB_MS = TimeUnit.MINUTES.toMillis(30);
 
   private static final long OLD_MS = TimeUnit.HOURS.toMillis(1);
 
@@ -42,11 +44,12 @@ record QueueRules(
   List<QueueProblem> problems() {
     List<QueueProblem> problems = new ArrayList<>();
     if (stats.isPaused() || !isMeantToWait()) {
-      Stream.ofNullable(whyMessagesStay()).forEach(problems::add);
-      if (stats.ready() > 0 && stats.delayed() == 0 && stats.ages().oldestMs() >= OLD_MS) {
-        String age = duration(stats.ages().oldestMs());
-        problems.add(problem(Kind.OLD_MESSAGES, "The oldest message is %s old.", age));
-      }
+      Stream.ofNullable(whyNothingMoves()).forEach(problems::add);
+      Stream.ofNullable(timeouts()).forEach(problems::add);
+      addBacklog(problems);
+    }
+    if (stats.waits().areLettersHeldUp()) {
+      problems.add(waitingLetters());
     }
     addLosses(problems);
     return problems;
@@ -62,10 +65,19 @@ record QueueRules(
   }
 
   private boolean hasHadConsumer() {
+    return counts(MessageEvent.DELIVER, MessageEvent.DELIVER_NO_ACK)
+        .anyMatch(count -> count.total() > 0);
+  }
+
+  /** A client that polls is no consumer, but it reads the queue. */
+  private boolean isPolled() {
+    return counts(MessageEvent.GET, MessageEvent.GET_NO_ACK, MessageEvent.GET_EMPTY)
+        .anyMatch(count -> count.perSecond() > 0 || (count.total() > 0 && stats.unacked() > 0));
+  }
+
+  private Stream<QueueStats.Traffic> counts(MessageEvent... events) {
     QueueDetails details = stats.details();
-    return details != null
-        && Stream.of(MessageEvent.DELIVER, MessageEvent.DELIVER_NO_ACK)
-            .anyMatch(event -> details.count(event).total() > 0);
+    return details == null ? Stream.of() : Stream.of(events).map(details::count);
   }
 
   private static boolean emptiesItself(QueueSettings rules) {
@@ -83,12 +95,11 @@ record QueueRules(
         && getsDeadLetters.getAsBoolean();
   }
 
-  private @Nullable QueueProblem whyMessagesStay() {
+  private @Nullable QueueProblem whyNothingMoves() {
     String waiting = stats.ready() > 0 ? " %s.".formatted(waiting(stats.ready())) : "";
-    String acked = perSecond(stats.acked().perSecond());
     if (stats.isPaused()) {
       return problem(Kind.PAUSED, "The queue is paused, and delivers nothing.%s", waiting);
-    } else if (stats.ready() > 0 && stats.consumers() == 0) {
+    } else if (stats.ready() > 0 && stats.consumers() == 0 && !isPolled()) {
       return problem(Kind.NO_CONSUMER, "No consumer reads the queue.%s", waiting);
     } else if (stats.isAtUnackedLimit()) {
       return problem(
@@ -99,24 +110,90 @@ record QueueRules(
     } else if (requeuesAll()) {
       return problem(
           Kind.REQUEUING,
-          "The consumers requeue what they get: %s are requeued, %s acknowledged.%s",
-          perSecond(stats.requeued()),
-          acked,
+          "The consumers requeue what they get: %s are requeued without a pause, %s acknowledged.%s",
+          perSecond(stats.waits().looping()),
+          perSecond(stats.acked().perSecond()),
           waiting);
     } else if (isStuck()) {
       return problem(
           Kind.CONSUMER_STUCK,
-          "A consumer has not acknowledged a message for at least %s.%s",
+          "A consumer without a timeout has not acknowledged a message for %s. If it hangs, close"
+              + " its connection. If jobs can take so long, say how long with consumer-timeout.%s",
           duration(stats.idleMs()),
           waiting);
-    } else if (stats.ready() + stats.unacked() > LONG_QUEUE && stats.messagesPerSecond() > 1) {
-      return problem(
-          Kind.GROWING,
-          "Publishers are faster than consumers: %s in, %s acknowledged.",
-          perSecond(stats.published().perSecond()),
-          acked);
     }
     return null;
+  }
+
+  private @Nullable QueueProblem timeouts() {
+    QueueWaits.Timeouts timeouts = stats.waits().timeouts();
+    if (!timeouts.areRecent()) {
+      return null;
+    }
+    return problem(
+        Kind.CONSUMER_TIMEOUT,
+        "Consumers have exceeded their timeout of %s %s %s ago, and their messages were requeued."
+            + " Repair a consumer that hangs, or raise consumer-timeout.",
+        duration(timeouts.timeoutMs()),
+        timeouts.count() == 1 ? "once," : Numbers.count(timeouts.count()) + " times, last",
+        duration(timeouts.agoMs()));
+  }
+
+  /** A backlog gets a cause of its own only if none of the problems so far explains it. */
+  private void addBacklog(List<QueueProblem> problems) {
+    Bottleneck bottleneck = Bottleneck.of(stats, settings);
+    boolean isExplained = !problems.isEmpty();
+    // A delivery rate is meant to keep a backlog, whose messages then grow old.
+    boolean isPaced = bottleneck == Bottleneck.DELIVERY_RATE;
+    boolean isTooLong = !isPaced || stats.ready() / Bottleneck.rateOf(settings) * 1000 > OLD_MS;
+    if (!isExplained && isGrowing() && isTooLong) {
+      isExplained = true;
+      problems.add(
+          problem(
+              bottleneck == Bottleneck.CONSUMERS ? Kind.GROWING : Kind.HELD_BACK,
+              "The queue grows: %s in, %s acknowledged. %s",
+              perSecond(stats.published().perSecond()),
+              perSecond(stats.acked().perSecond()),
+              bottleneck.explain(stats, settings)));
+    }
+    if (!isPaced && hasOldMessages()) {
+      problems.add(
+          problem(
+              Kind.OLD_MESSAGES,
+              "The oldest message is %s old.%s",
+              duration(stats.ages().oldestMs()),
+              isExplained ? "" : " " + bottleneck.explain(stats, settings)));
+    }
+  }
+
+  /** Messages that are not due yet are no backlog, and neither is a batch that has become due. */
+  private boolean isGrowing() {
+    double notDue = Math.max(0, stats.waits().delayedPerSecond());
+    return stats.ready() + stats.unacked() > LONG_QUEUE && stats.messagesPerSecond() - notDue > 1;
+  }
+
+  /** The oldest message may be a running job, or may have had to wait for its time. */
+  private boolean hasOldMessages() {
+    QueueWaits waits = stats.waits();
+    return stats.ready() > 0
+        && stats.delayed() == 0
+        && !waits.areLettersHeldUp()
+        && stats.ages().oldestMs() - waits.oldestDelayMs() >= Math.max(OLD_MS, waits.allowedMs());
+  }
+
+  private QueueProblem waitingLetters() {
+    List<String> targets = new ArrayList<>();
+    if (settings.deadLetterExchange() != null || settings.historyStream() == null) {
+      targets.add("the dead-letter exchange has a binding to a queue with room and a leader");
+    }
+    if (settings.historyStream() != null) {
+      targets.add("the history stream has room and a leader");
+    }
+    return problem(
+        Kind.DEAD_LETTERS_WAIT,
+        "Dead letters are held up, since no queue takes them: %s. Check that %s.",
+        waiting(stats.deadLetters()),
+        String.join(", and that ", targets));
   }
 
   private void addLosses(List<QueueProblem> problems) {
@@ -143,34 +220,17 @@ record QueueRules(
   }
 
   private boolean requeuesAll() {
-    return stats.requeued() >= 1 && stats.requeued() > 10 * stats.acked().perSecond();
+    double looping = stats.waits().looping();
+    return looping >= 1 && looping > 10 * stats.acked().perSecond();
   }
 
+  /** A consumer with a timeout is never stuck: it either works or is about to be ended. */
   private boolean isStuck() {
-    boolean isIdle = stats.ready() > 0 && stats.acked().perSecond() == 0;
-    return stats.idleMs() >= (isIdle ? IDLE_MS : SLOW_MS);
+    return stats.idleMs() >= LONG_JOB_MS;
   }
 
   @SuppressWarnings("AnnotateFormatMethod") // this module lacks the annotations of Error Prone
   private static QueueProblem problem(Kind kind, String format, Object... values) {
     return new QueueProblem(kind, String.format(Locale.ROOT, format, values));
-  }
-
-  private static String waiting(long messages) {
-    return messages == 1
-        ? "1 message waits"
-        : String.format(Locale.ROOT, "%,d messages wait", messages);
-  }
-
-  private static String perSecond(double messages) {
-    return String.format(
-        Locale.ROOT, messages > 0 && messages < 10 ? "%.1f/s" : "%,.0f/s", messages);
-  }
-
-  private static String duration(long ms) {
-    long seconds = ms / 1000;
-    return seconds < 120
-        ? seconds + " s"
-        : seconds < 7200 ? seconds / 60 + " min" : seconds / 3600 + " h";
   }
 }

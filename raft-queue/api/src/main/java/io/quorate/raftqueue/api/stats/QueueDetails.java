@@ -32,7 +32,8 @@ public record QueueDetails(
     long freeCredit,
     @Nullable StreamStats stream,
     boolean isPaused,
-    QueueAges ages) {
+    QueueAges ages,
+    QueueWaits waits) {
 
   /** Of a queue that is no stream. */
   public QueueDetails(
@@ -58,7 +59,8 @@ public record QueueDetails(
         0,
         null,
         false,
-        QueueAges.NONE);
+        QueueAges.NONE,
+        QueueWaits.NONE);
   }
 
   public QueueStats.Traffic count(MessageEvent event) {

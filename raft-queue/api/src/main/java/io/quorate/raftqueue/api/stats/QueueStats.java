@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param delivered deliveries to consumers and gets
  * @param acked messages that clients acknowledged
  * @param requeued messages a second that consumers have returned
- * @param idleMs for how long a consumer with messages has acknowledged none
+ * @param idleMs for how long a consumer with messages and without a timeout has settled none
  * @param refusing whether a limit refuses further messages
  * @param details null in the reply to a change, in totals, and from a leader of release 0.1.0
  * @param isAtUnackedLimit whether messages wait because the shard has no memory for more
@@ -217,6 +217,10 @@ public record QueueStats(
 
   public QueueAges ages() {
     return details == null ? QueueAges.NONE : details.ages();
+  }
+
+  public QueueWaits waits() {
+    return details == null ? QueueWaits.NONE : details.waits();
   }
 
   /** All messages, whatever they wait for. */

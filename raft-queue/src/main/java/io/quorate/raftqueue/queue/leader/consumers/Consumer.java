@@ -22,7 +22,7 @@ public final class Consumer {
   /** Messages that it has. */
   public int unacked;
 
-  /** When it acked its last message, or got the first one. */
+  /** When it last acked, rejected or requeued a message, or got the first one. */
   public long idleSinceNanos;
 
   public boolean cancelled;

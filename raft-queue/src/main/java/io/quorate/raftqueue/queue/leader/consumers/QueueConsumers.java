@@ -8,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The consumers of one queue, and which of them receives the next message. */
@@ -170,15 +171,9 @@ public final class QueueConsumers {
                         && (c.isExclusive() || newcomer.isExclusive()));
   }
 
-  /** Since when a consumer with messages has not acked one; {@code now} without such a consumer. */
-  public long idleSinceNanos(long now) {
-    long since = now;
-    for (Consumer consumer : consumers) {
-      if (consumer.unacked > 0 && consumer.idleSinceNanos - since < 0) {
-        since = consumer.idleSinceNanos;
-      }
-    }
-    return since;
+  /** Those that have messages, also cancelled ones and the gets of a node. */
+  public Stream<Consumer> withMessages() {
+    return consumers.stream().filter(consumer -> consumer.unacked > 0);
   }
 
   /** How many messages the consumers could receive now. */

@@ -511,7 +511,7 @@ public final class FifoLeader extends ScheduledQueue
 
   @Override
   public void onRequeued(QueueState state, long position, long readyAtMs) {
-    statistics.onRequeued();
+    statistics.onRequeued(position, readyAtMs);
     if (state.messages().deliveryCount(position) == 0) {
       watermark.onUncountedDelivery(position);
     }

@@ -41,6 +41,7 @@ final class QueueStatistics implements QueueLeader.Statistics {
   private final Throughput delivered;
   private final Throughput acked;
   private final Throughput requeued;
+  private final WaitStatistics waits;
 
   /** Most queues drop nothing. */
   private final Map<Removal, Throughput> dropped = new HashMap<>();
@@ -61,6 +62,7 @@ final class QueueStatistics implements QueueLeader.Statistics {
     this.delivered = new Throughput(context.nanoTime());
     this.acked = new Throughput(context.nanoTime());
     this.requeued = new Throughput(context.nanoTime());
+    this.waits = new WaitStatistics(queue, context.nanoTime());
   }
 
   long activeNanos() {
@@ -103,6 +105,7 @@ final class QueueStatistics implements QueueLeader.Statistics {
   void onPublished() {
     activeNanos = context.burstNanos();
     published.add(1, activeNanos);
+    waits.lookAtDelayed(activeNanos);
   }
 
   void onDelivered(MessageEvent way, boolean isRedelivered) {
@@ -140,8 +143,9 @@ final class QueueStatistics implements QueueLeader.Statistics {
     throughput.add(messages, activeNanos);
   }
 
-  void onRequeued() {
+  void onRequeued(long position, long readyAtMs) {
     requeued.add(1, context.burstNanos());
+    waits.onRequeued(position, readyAtMs, context.burstNanos());
   }
 
   void onDropped(Removal reason) {
@@ -174,7 +178,7 @@ final class QueueStatistics implements QueueLeader.Statistics {
             .setDelivered(toMessage(delivered))
             .setAcked(toMessage(acked))
             .setRequeued(requeued.perSecond(context.nanoTime()))
-            .setIdleMs(idleMs())
+            .setIdleMs(waits.idleMs())
             .setAtUnackedLimit(isAtUnackedLimit());
     QueueState state = queue.state();
     if (state != null) {
@@ -203,6 +207,7 @@ final class QueueStatistics implements QueueLeader.Statistics {
     QueueDetails.Builder details =
         QueueDetails.newBuilder()
             .setQuietMs((context.nanoTime() - activeNanos) / 1_000_000)
+            .setWaits(waits.toMessage())
             .setFreeCredit(queue.consumers().creditFrom(0));
     events.forEach((event, count) -> details.putEvents(event.label(), toMessage(count)));
     QueueState state = queue.state();
@@ -253,11 +258,6 @@ final class QueueStatistics implements QueueLeader.Statistics {
               .array());
     }
     return own.size() <= MAX_HEAD_BYTES ? own : ByteString.EMPTY;
-  }
-
-  private long idleMs() {
-    long now = context.nanoTime();
-    return (now - queue.consumers().idleSinceNanos(now)) / 1_000_000;
   }
 
   private boolean isAtUnackedLimit() {

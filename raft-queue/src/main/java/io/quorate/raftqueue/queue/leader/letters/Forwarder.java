@@ -185,6 +185,11 @@ public abstract class Forwarder {
     return listed.isEmpty() ? context.nanoTime() : listed.firstEntry().getValue().sinceNanos;
   }
 
+  /** Whether a letter has waited for so long, or is parked because no queue wants it. */
+  public boolean isHeldUpFor(long nanos) {
+    return parked.count() > 0 || context.nanoTime() - oldestNanos() >= nanos;
+  }
+
   /** Counts the letters again, and lists the first ones; at the beginning and after a purge. */
   public void list(QueueMessages messages) {
     count = 0;

@@ -4,6 +4,7 @@ import io.quorate.link.v1.ConsumerTimedOut;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.stats.QueueWaits;
 import io.quorate.raftqueue.queue.leader.consumers.Consumer;
 import io.quorate.raftqueue.queue.leader.context.Timer;
 import io.quorate.raftqueue.queue.leader.turns.QueueContext;
@@ -42,6 +43,11 @@ public final class ConsumerTimeout {
 
   private Timer timer = Timer.NONE;
 
+  /** The latest series of timeouts, as it was at {@link #lastTimeoutNanos}. */
+  private QueueWaits.Timeouts series = QueueWaits.Timeouts.NONE;
+
+  private long lastTimeoutNanos;
+
   /**
    * @param end receives the overdue consumers, and the positions of overdue gets
    */
@@ -54,6 +60,15 @@ public final class ConsumerTimeout {
     if (consumer.timeoutMs() > 0) {
       shortestOwnMs = Math.min(shortestOwnMs, consumer.timeoutMs());
     }
+  }
+
+  /** How long a consumer may keep a message; {@link QueueSettings#UNLIMITED} without a timeout. */
+  public long timeoutMsOf(Consumer consumer) {
+    return findTimeoutMs(queue.settings(), consumer.timeoutMs());
+  }
+
+  public QueueWaits.Timeouts latest() {
+    return series.after(TimeUnit.NANOSECONDS.toMillis(queue.nanoTime() - lastTimeoutNanos));
   }
 
   private long findTimeoutMs(QueueSettings settings, long ownMs) {
@@ -103,8 +118,10 @@ public final class ConsumerTimeout {
               watch(message.consumer());
               long own = message.consumer().timeoutMs();
               long timeoutMs = findTimeoutMs(settings, own);
+              // A message stays with its consumer until its requeue is applied, but times out once.
               if (message.autoAcked() == null
-                  && now - message.sinceNanos() > TimeUnit.MILLISECONDS.toNanos(timeoutMs)) {
+                  && now - message.sinceNanos() > TimeUnit.MILLISECONDS.toNanos(timeoutMs)
+                  && !queue.messages().mayReturn(position)) {
                 ConsumerTimedOut.Builder notice =
                     notices.computeIfAbsent(message.consumer(), one -> notice(one, timeoutMs));
                 if (message.consumer().isForGets()) {
@@ -120,11 +137,17 @@ public final class ConsumerTimeout {
         awaitsLease = true;
         return;
       }
-      notices.forEach((consumer, notice) -> consumer.frontend().tell(notice));
+      notices.forEach(this::announce);
       end.accept(overdue, gotten);
     }
     scheduledForMs = QueueSettings.UNLIMITED;
     schedule(turn);
+  }
+
+  private void announce(Consumer consumer, ConsumerTimedOut.Builder notice) {
+    series = latest().plusOne(notice.getTimeoutMs());
+    lastTimeoutNanos = queue.nanoTime();
+    consumer.frontend().tell(notice);
   }
 
   private static ConsumerTimedOut.Builder notice(Consumer consumer, long timeoutMs) {

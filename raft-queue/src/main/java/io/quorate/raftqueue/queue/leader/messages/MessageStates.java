@@ -302,7 +302,7 @@ public final class MessageStates implements MessageView {
     return of(position) == State.READY;
   }
 
-  /** Whether a requeue or a transaction has taken a message from its consumer, and not ended. */
+  @Override
   public boolean mayReturn(long position) {
     return unacked.isRequeuing(position) || unacked.isHeld(position);
   }

@@ -42,6 +42,9 @@ public interface MessageView {
   /** Passes the messages that a consumer has, with their positions. */
   void forEachUnacked(BiConsumer<Long, Unacked> action);
 
+  /** Whether a requeue or a transaction has taken a message from its consumer, and not ended. */
+  boolean mayReturn(long position);
+
   /** The first ready message of the highest priority; -1 if there is none. */
   long firstReady(QueueMessages messages);
 
