@@ -205,7 +205,7 @@ class Paired(unittest.TestCase):
         self.scale(results, "one-queue", "control", "rate", 1.05)
         self.assertRegex(ratios.render(results), "goal 6.5 MISSED .* UNEVEN")
         self.assertRegex(ratios.render(results), "nats 400: [^|]*goal 1.3 met . nats-forced 100: [^|]*goal 3 met")
-        self.assertIn("in 29 of the 30 rows", paired_release.all_figures("9.9", [results]))
+        self.assertIn("in 31 of the 32 rows", paired_release.all_figures("9.9", [results]))
 
     def test_the_goal_of_the_backlog_is_for_one_release(self):
         results = self.results("--before", __file__, "--only", "backlog")

@@ -10,7 +10,23 @@ import time
 from contextlib import ExitStack
 from pathlib import Path
 
-from . import everyday, generator, goals, machine, page, paired, paired_release, paired_works, perftest, ratios, releases, streams, summary, table
+from . import (
+    celery_worker,
+    everyday,
+    generator,
+    goals,
+    machine,
+    page,
+    paired,
+    paired_release,
+    paired_works,
+    perftest,
+    ratios,
+    releases,
+    streams,
+    summary,
+    table,
+)
 from .amqp import AmqpError
 from .brokers import Broker
 from .context import Context
@@ -54,6 +70,8 @@ def _run_options(options):
 def compare(options):
     _raise_file_limit()
     brokers = _installed(options)
+    if options.paired and any(paired_works.named(name).kind == paired_works.CELERY for name in options.only):
+        celery_worker.require()
     java_home, java_version = perftest.find_java()
     if options.has_java_client:
         perftest.fetch()

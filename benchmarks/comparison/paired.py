@@ -9,16 +9,18 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from . import generator, mqtt
+from . import celery_worker, generator, mqtt
 from .brokers import Broker
 from .paired_works import (
     AFTER_LOAD,
     BACKLOG,
+    CELERY,
     DRAIN_RATE,
     FAN_OUT,
     FILL_RATE,
     IDLE_CPU,
     MQTT,
+    QUEUES,
     RATE,
     STREAM,
     WARM_UP,
@@ -70,7 +72,7 @@ class Turns:
 
     def measure(self, work: Work) -> dict[str, Any]:
         """Returns the rounds, the seconds of load that Quorate had before them, and the reason for each broker that is left out."""
-        left_out = {broker.name: broker.lacks_streams for broker in self.brokers if work.kind == STREAM and broker.lacks_streams}
+        left_out = {broker.name: reason for broker in self.brokers if (reason := _why_left_out(broker, work))}
         brokers = [broker for broker in self.brokers if broker.name not in left_out]
         with _declared(brokers, work):
             if work.warms_up_again:
@@ -109,15 +111,21 @@ class Turns:
         raise Failure(f"{broker.title}: the leader of {work.name} changed in {ATTEMPTS} turns in a row")
 
     def _load(self, broker: Broker, work: Work, leader: int, warm_up_s: float, window_s: float, more: str = "") -> tuple[Figures, CpuSample, CpuSample]:
+        if work.kind == CELERY:
+            counted = celery_worker.run(broker, work.queue_names(), warm_up_s, window_s)
+        else:
+            counted = self._generate(broker, work, leader, warm_up_s, window_s, more)
+        if broker.name == SUBJECT:
+            self.loaded_s += counted[0]["seconds"] + (0 if work.runs_to_end() else warm_up_s)
+        return counted
+
+    def _generate(self, broker: Broker, work: Work, leader: int, warm_up_s: float, window_s: float, more: str) -> tuple[Figures, CpuSample, CpuSample]:
         nodes = broker.numbers() if work.queues > 1 else [leader % broker.nodes + 1 if work.is_elsewhere else leader]
         protocol, port = {MQTT: (MQTT, broker.mqtt_port), STREAM: (STREAM, broker.stream_port)}.get(work.kind, (broker.protocol, broker.port))
         timing = f"-a -z {warm_up_s + window_s:g}" if work.runs_to_end() else f"-w {warm_up_s:g} -z {window_s:g}"
         words = [f"-p{port(node)}" for node in nodes]
         words += f"-P {protocol} -u {work.name} -Q {work.queues} -y {work.consumers} -e -d {timing} {work.arguments} {more}".split()
-        counted = generator.run(self.program, words, broker.pids())
-        if broker.name == SUBJECT:
-            self.loaded_s += counted[0]["seconds"] + (0 if work.runs_to_end() else warm_up_s)
-        return counted
+        return generator.run(self.program, words, broker.pids())
 
     def _backlog(self, work: Work) -> list[Round]:
         """The queues are filled in alternating parts, so that all rest for about as long. Each is drained at once, since a consumer that leaves
@@ -181,6 +189,13 @@ def _declared(brokers: Sequence[Broker], work: Work) -> Iterator[None]:
             _delete(broker, work)
 
 
+def _why_left_out(broker: Broker, work: Work) -> str:
+    """Empty if the broker can take this load."""
+    if work.kind == CELERY and broker.protocol != "amqp":
+        return "NATS is left out of Celery's rows, because Celery cannot use it."
+    return broker.lacks_streams if work.kind == STREAM else ""
+
+
 def _leader(broker: Broker, work: Work) -> int:
     """The leaders of many queues may be anywhere."""
     return broker.leader_of_new(work.name) if work.has_one_leader() else 1
@@ -188,12 +203,12 @@ def _leader(broker: Broker, work: Work) -> int:
 
 def _declare(broker: Broker, work: Work) -> None:
     """Of many queues, a third is declared at the node that the generator publishes to, and a third at the one that it consumes from.
-    The generator itself makes the sessions of MQTT."""
+    The generator itself makes the sessions of MQTT, and Celery declares its queues."""
     if work.kind == FAN_OUT:
         broker.declare_fan_out(work.name, work.queue_names())
     elif work.kind == STREAM:
         broker.declare_stream(work.name)
-    elif work.kind != MQTT:
+    elif work.kind == QUEUES:
         for node in broker.numbers():
             names = [name for number, name in enumerate(work.queue_names()) if (number + number // broker.nodes) % broker.nodes + 1 == node]
             broker.declare_queues(names, node)
@@ -203,5 +218,7 @@ def _delete(broker: Broker, work: Work) -> None:
     if work.kind == MQTT:
         for name in work.queue_names():
             mqtt.end_session(broker.mqtt_port(1), name)
+    elif work.kind == CELERY:
+        broker.delete(work.queue_names(), work.queue_names())
     else:
         broker.delete(work.queue_names(), [work.name] if work.kind == FAN_OUT else [])

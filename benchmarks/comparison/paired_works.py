@@ -15,7 +15,7 @@ MORE_IS_BETTER = (RATE, FILL_RATE, DRAIN_RATE)
 RELEASE_0_3 = "quorate-0.3.0"
 
 # What a load is published to.
-QUEUES, FAN_OUT, MQTT, STREAM = "queues", "fan-out", "mqtt", "stream"
+QUEUES, FAN_OUT, MQTT, STREAM, CELERY = "queues", "fan-out", "mqtt", "stream", "celery"
 
 
 @dataclass(frozen=True)
@@ -82,6 +82,8 @@ WORKS = (
     Work("mqtt", "MQTT with QoS 1: each message goes to 100 persistent sessions", "-c 50 -A 100", kind=MQTT, consumers=100, warms_up_again=True),
     Work("stream", "a stream, by the stream protocol", "-c 10000 -A 100000", goals={(RATE, BASELINE): 0.9}, kind=STREAM, windows=2,
          warms_up_again=True),
+    Work("celery", "short jobs of one Celery worker with 21 queues, which are classic ones in RabbitMQ", "", goals={(RATE, BASELINE): 1},
+         kind=CELERY, windows=4, queues=21, warms_up_again=True),
     LARGE,
     Work("one-by-one-warm", "one by one, after the other loads", "-c 1", goals={(RATE, NATS_FORCED): 3, (RATE, NATS): 1.3}, warms_up_again=True),
     Work(AFTER_LOAD, "idle, {rest} s after load", "", (IDLE_CPU, RSS), {(IDLE_CPU, BASELINE): 0.5, (RSS, BASELINE): 0.6}),
