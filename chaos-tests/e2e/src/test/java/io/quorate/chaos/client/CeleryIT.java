@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A Celery worker does 1,000 tasks while its node is killed, and each result arrives: {@code
- * src/test/resources/celery}.
+ * Real Celery workers do all their tasks, also while a node is killed or another worker is busy:
+ * {@code src/test/resources/celery}.
  */
 @Tag("frameworks")
 @OnSharedCluster
@@ -52,6 +52,20 @@ class CeleryIT {
     } finally {
       cluster.heal();
     }
+  }
+
+  /** Each worker reads 21 queues, for which Celery sets one global prefetch count. */
+  @Test
+  void noShortJobWaitsForAWorkerThatIsFullOfLongOnes(Cluster cluster) {
+    Path script = Repository.module().resolve("e2e/src/test/resources/celery/tenants.py");
+    Command.Result result =
+        PythonClient.require("celery")
+            .script(script, cluster.amqpUri(1), cluster.amqpUri(2), cluster.amqpUri(3))
+            .withTimeout(Duration.ofMinutes(5))
+            .run();
+    assertThat(result.out().trim())
+        .as(result.output())
+        .isEqualTo("200 of 200 short jobs have finished");
   }
 
   @Test
