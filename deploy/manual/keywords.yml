@@ -93,7 +93,9 @@ mqtt:
 operations:
   first-cluster: form cluster formation peer discovery
   add-a-node: add join node join_cluster scale out grow
-  drain-a-node-for-a-restart: maintenance mode graceful shutdown reboot patch rolling restart
+  drain-a-node-for-a-restart: maintenance mode graceful shutdown reboot patch
+  let-running-jobs-finish: long tasks workers unacked warm shutdown
+  restart-all-nodes-one-at-a-time: rolling restart
   restart-the-whole-cluster: power outage boot order
   change-a-setting: reload config runtime without restart
   rolling-upgrade: upgrade update version zero downtime

@@ -44,6 +44,7 @@ import io.quorate.raftqueue.api.message.PeekOptions;
 import io.quorate.raftqueue.api.message.PeekResult;
 import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.api.rights.Permissions;
+import io.quorate.raftqueue.api.stats.LocalConsumers;
 import io.quorate.raftqueue.api.stats.MessageCounts;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.api.trash.Trash;
@@ -515,6 +516,11 @@ public final class InMemoryCluster {
     @Override
     public CompletableFuture<List<QueueStats.OfConsumer>> consumerStats(QueueRef queue) {
       return CompletableFuture.completedFuture(List.of());
+    }
+
+    @Override
+    public Map<Long, LocalConsumers> localConsumers() {
+      return Map.of();
     }
 
     @Override

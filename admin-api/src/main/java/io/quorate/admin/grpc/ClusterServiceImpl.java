@@ -4,6 +4,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.NodeUsage;
+import io.quorate.admin.service.RunningJobs;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.BackupRequest;
 import io.quorate.admin.v1.BackupResponse;
@@ -12,6 +13,8 @@ import io.quorate.admin.v1.FoundRequest;
 import io.quorate.admin.v1.FoundResponse;
 import io.quorate.admin.v1.GetStatusRequest;
 import io.quorate.admin.v1.GetStatusResponse;
+import io.quorate.admin.v1.ListJobsRequest;
+import io.quorate.admin.v1.ListJobsResponse;
 import io.quorate.admin.v1.Node;
 import io.quorate.admin.v1.RecoverRequest;
 import io.quorate.admin.v1.RecoverResponse;
@@ -71,6 +74,11 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
   public void setNodeState(
       SetNodeStateRequest request, StreamObserver<SetNodeStateResponse> observer) {
     replies.replyWith(observer, call -> services.maintenance().setNodeState(request));
+  }
+
+  @Override
+  public void listJobs(ListJobsRequest request, StreamObserver<ListJobsResponse> observer) {
+    replies.replyWith(observer, call -> new RunningJobs(services).list(request, call.statsMs()));
   }
 
   @Override

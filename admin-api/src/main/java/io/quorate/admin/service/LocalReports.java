@@ -25,6 +25,7 @@ public final class LocalReports {
   }
 
   public void start() {
+    RunningJobs jobs = new RunningJobs(services);
     services
         .reports()
         .replyWith(
@@ -52,6 +53,9 @@ public final class LocalReports {
                     details -> ofConnections(StreamClients::consumersOf)),
                 new Reporter<>(
                     MigrationControl.REPORT, details -> new MigrationControl(services).report()),
+                new Reporter<>(RunningJobs.JOBS, details -> completedFuture(jobs.reportJobs())),
+                new Reporter<>(
+                    RunningJobs.CONSUMED, details -> completedFuture(jobs.reportConsumed(details))),
                 new Reporter<>(NodeReports.CLOSE, this::close)));
   }
 

@@ -12,6 +12,7 @@ import io.quorate.raftqueue.api.message.ConsumerHandle;
 import io.quorate.raftqueue.api.message.ConsumerOptions;
 import io.quorate.raftqueue.api.message.DeliveryListener;
 import io.quorate.raftqueue.api.message.GetResult;
+import io.quorate.raftqueue.api.stats.LocalConsumers;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -328,6 +329,11 @@ final class ClientConsumer implements ConsumerHandle {
 
   boolean hasUnacked() {
     return !unacked.isEmpty();
+  }
+
+  LocalConsumers count() {
+    boolean takesMessages = active && listener != null && !cancelled && !cancelling;
+    return new LocalConsumers(takesMessages, unacked.size());
   }
 
   /** The receptions of messages; 0 for those that it does not have. */

@@ -11,6 +11,7 @@ import io.quorate.link.v1.Work;
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.OperationOrBuilder;
+import io.quorate.raftqueue.api.stats.LocalConsumers;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -42,6 +43,14 @@ final class ConsumerTable {
 
   void add(ClientConsumer consumer) {
     consumers.put(consumer.id(), consumer);
+  }
+
+  Map<Long, LocalConsumers> countByQueue() {
+    Map<Long, LocalConsumers> counts = new HashMap<>();
+    for (ClientConsumer consumer : consumers.values()) {
+      counts.merge(consumer.queue().id(), consumer.count(), LocalConsumers::plus);
+    }
+    return counts;
   }
 
   // ---- queues that move

@@ -20,9 +20,11 @@ import io.quorate.raftqueue.api.message.ConsumerOptions;
 import io.quorate.raftqueue.api.message.DeliveryListener;
 import io.quorate.raftqueue.api.message.GetResult;
 import io.quorate.raftqueue.api.message.Outcome;
+import io.quorate.raftqueue.api.stats.LocalConsumers;
 import io.quorate.raftqueue.operation.NamedQueues;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
@@ -123,6 +125,13 @@ public final class ShardClient {
   public long undelivered() {
     synchronized (lock) {
       return messages.undelivered();
+    }
+  }
+
+  /** As {@link io.quorate.raftqueue.api.Broker#localConsumers}, for the queues of this shard. */
+  public Map<Long, LocalConsumers> localConsumers() {
+    synchronized (lock) {
+      return consumers.countByQueue();
     }
   }
 

@@ -163,7 +163,11 @@ final class ClusterCommand extends CommandGroup {
         "",
         "It drains a node, tells you to restart it, waits until it has caught up, resumes it, and goes on with the next. It also serves for a rolling upgrade."
       },
-      footer = {"  quorate cluster restart", "  quorate cluster restart 2 3"})
+      footer = {
+        "  quorate cluster restart",
+        "  quorate cluster restart 2 3",
+        "  quorate cluster restart --jobs --wait 1h"
+      })
   void restart(
       @Parameters(
               paramLabel = "NODE",
@@ -176,10 +180,16 @@ final class ClusterCommand extends CommandGroup {
               converter = Durations.class,
               description =
                   "Fail if a single step takes longer. Otherwise the command waits until the end.")
-          @Nullable Duration wait) {
+          @Nullable Duration wait,
+      @Option(
+              names = NodeJobs.OPTION,
+              description =
+                  "Before each restart, also wait until the node's clients have acknowledged all"
+                      + " their messages.")
+          boolean awaitsJobs) {
     try (AdminClient client = root.connect()) {
       GetStatusResponse after =
-          new RollingRestart(root, client, wait).run(nodes == null ? List.of() : nodes);
+          new RollingRestart(root, client, wait, awaitsJobs).run(nodes == null ? List.of() : nodes);
       root.printLine(after, "the nodes have restarted; " + spare(after.getNodesToLose()));
     }
   }

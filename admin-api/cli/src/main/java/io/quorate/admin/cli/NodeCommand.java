@@ -34,6 +34,9 @@ final class NodeCommand extends CommandGroup {
 
   private static final long POLL_MS = 200;
 
+  /** Jobs can take hours, and each count walks through all consumers of the node. */
+  private static final long JOBS_POLL_MS = 1_000;
+
   @Command(
       name = "list",
       description = {
@@ -94,7 +97,13 @@ final class NodeCommand extends CommandGroup {
 
   @Command(
       name = "drain",
-      description = "Let a node lead no shards, so that it can be stopped. It keeps its replicas.")
+      description = {
+        "Let a node lead no shards and take no new jobs, so that it can be stopped.",
+        "",
+        "It keeps its replicas and its clients. Its consumers get no new messages of a queue that"
+            + " has a consumer on another node."
+      },
+      footer = {"  quorate node drain 2 --wait 60s", "  quorate node drain 2 --wait 1h --jobs"})
   void drain(
       @Parameters(paramLabel = "NODE", description = "Number of the node.") int node,
       @Option(names = "--plan", description = PLAN) boolean plan,
@@ -103,10 +112,28 @@ final class NodeCommand extends CommandGroup {
               paramLabel = "TIME",
               converter = Durations.class,
               description = "Return when the node can be stopped; fail after this time.")
-          @Nullable Duration wait) {
-    set(plan, node, NodeState.NODE_STATE_DRAINING, "is draining");
-    if (wait != null && !plan) {
-      await(wait, status -> whyNotToStop(status, node));
+          @Nullable Duration wait,
+      @Option(
+              names = NodeJobs.OPTION,
+              description =
+                  "Also wait until the node's clients have acknowledged all their messages, and"
+                      + " show the progress. Without --wait there is no time limit.")
+          boolean awaitsJobs) {
+    try (AdminClient client = root.connect()) {
+      if (awaitsJobs) {
+        NodeJobs.requireSupport(status(client));
+      }
+      set(plan, node, NodeState.NODE_STATE_DRAINING, "is draining");
+      if (plan || (wait == null && !awaitsJobs)) {
+        return;
+      }
+      if (awaitsJobs) {
+        Notes notes = beginNotes();
+        await(client, wait, JOBS_POLL_MS, status -> notes.show(whyNotIdle(client, status, node)));
+      } else {
+        GetStatusResponse last = await(client, wait, POLL_MS, status -> whyNotToStop(status, node));
+        NodeJobs.mention(root, client, last, node);
+      }
       root.printNote("node " + node + " can be stopped now");
     }
   }
@@ -171,12 +198,23 @@ final class NodeCommand extends CommandGroup {
       root.printLine(reply, "node " + node + " is to be replaced" + Quorate.onlyPlanned(plan));
     }
     if (!plan) {
-      spec.commandLine().getOut().flush(); // or that line would follow the notes
-      Notes notes = new Notes(root);
+      Notes notes = beginNotes();
       GetStatusResponse after =
           await(wait, status -> notes.show(ReplacementProgress.findObstacle(status, node)));
       root.printNote(ReplacementProgress.describeEnd(after, node));
     }
+  }
+
+  private Notes beginNotes() {
+    spec.commandLine().getOut().flush(); // or what was printed would follow the notes
+    return new Notes(root);
+  }
+
+  /** As {@link #whyNotToStop}, but null only if the node has no jobs either. */
+  static @Nullable String whyNotIdle(AdminClient client, GetStatusResponse status, int number) {
+    String reason = whyNotToStop(status, number);
+    String jobs = NodeJobs.whyNotEmpty(client, number);
+    return reason == null ? jobs : jobs == null ? reason : reason + "; " + jobs;
   }
 
   /** Null if the node can be stopped, and all shards and the catalog have a majority then. */
@@ -211,12 +249,20 @@ final class NodeCommand extends CommandGroup {
    */
   private GetStatusResponse await(
       @Nullable Duration limit, Function<GetStatusResponse, @Nullable String> obstacle) {
-    long begin = System.nanoTime();
     try (AdminClient client = root.connect()) {
+      return await(client, limit, POLL_MS, obstacle);
+    }
+  }
+
+  private static GetStatusResponse await(
+      AdminClient client,
+      @Nullable Duration limit,
+      long pollMs,
+      Function<GetStatusResponse, @Nullable String> obstacle) {
+    long begin = System.nanoTime();
+    try {
       while (true) {
-        GetStatusResponse status =
-            client.call(
-                ClusterServiceGrpc.getGetStatusMethod(), GetStatusRequest.getDefaultInstance());
+        GetStatusResponse status = status(client);
         String left = obstacle.apply(status);
         if (left == null) {
           return status;
@@ -224,11 +270,16 @@ final class NodeCommand extends CommandGroup {
         if (limit != null && System.nanoTime() - begin >= limit.toNanos()) {
           throw AdminException.failed(left + "; the work goes on: see 'quorate cluster status'");
         }
-        Thread.sleep(POLL_MS);
+        Thread.sleep(pollMs);
       }
     } catch (InterruptedException e) {
       throw AdminException.failed("interrupted; the work goes on: see 'quorate cluster status'");
     }
+  }
+
+  private static GetStatusResponse status(AdminClient client) {
+    return client.call(
+        ClusterServiceGrpc.getGetStatusMethod(), GetStatusRequest.getDefaultInstance());
   }
 
   private SetNodeStateResponse request(boolean plan, int node, NodeState state) {

@@ -23,17 +23,20 @@ final class RollingRestart {
   private final Quorate root;
   private final AdminClient client;
   private final @Nullable Duration limit;
+  private final boolean awaitsJobs;
 
   /** The nodes that are not done yet, of which the first has its turn. */
   private final List<Integer> left = new ArrayList<>();
 
   /**
    * @param limit for each wait; null for none
+   * @param awaitsJobs whether a node restarts only when its clients have acknowledged everything
    */
-  RollingRestart(Quorate root, AdminClient client, @Nullable Duration limit) {
+  RollingRestart(Quorate root, AdminClient client, @Nullable Duration limit, boolean awaitsJobs) {
     this.root = root;
     this.client = client;
     this.limit = limit;
+    this.awaitsJobs = awaitsJobs;
   }
 
   /**
@@ -52,6 +55,9 @@ final class RollingRestart {
       throw AdminException.failed(
           "a cluster with fewer than three nodes stops with each restart, so just restart its nodes");
     }
+    if (awaitsJobs) {
+      NodeJobs.requireSupport(status);
+    }
     left.addAll(chosen.isEmpty() ? all : chosen);
     for (; !left.isEmpty(); left.remove(0)) {
       status = restart(left.get(0));
@@ -64,8 +70,7 @@ final class RollingRestart {
     Node node = nodeOf(before, number);
     boolean isStandby = node.getState() == NodeState.NODE_STATE_STANDBY;
     if (!isStandby) {
-      setState(number, NodeState.NODE_STATE_DRAINING);
-      await(status -> NodeCommand.whyNotToStop(status, number));
+      drain(number);
     }
     long askedNanos = System.nanoTime();
     root.printNote(
@@ -87,6 +92,16 @@ final class RollingRestart {
                     : whyUnhealthy(status));
     root.printNote("node %d is back, and has caught up".formatted(number));
     return after;
+  }
+
+  private void drain(int number) {
+    setState(number, NodeState.NODE_STATE_DRAINING);
+    if (awaitsJobs) {
+      await(status -> NodeCommand.whyNotIdle(client, status, number));
+    } else {
+      GetStatusResponse last = await(status -> NodeCommand.whyNotToStop(status, number));
+      NodeJobs.mention(root, client, last, number);
+    }
   }
 
   private static boolean hasStartedSince(Node node, long nanos) {
@@ -153,7 +168,11 @@ final class RollingRestart {
 
   private AdminException stopped(String reason) {
     return AdminException.failed(
-        "%s; node %d may still be drained: go on with 'quorate cluster restart %s'"
-            .formatted(reason, left.get(0), NodeCommand.list(left).replace(",", "")));
+        "%s; node %d may still be drained: go on with 'quorate cluster restart %s%s'"
+            .formatted(
+                reason,
+                left.get(0),
+                NodeCommand.list(left).replace(",", ""),
+                awaitsJobs ? " " + NodeJobs.OPTION : ""));
   }
 }

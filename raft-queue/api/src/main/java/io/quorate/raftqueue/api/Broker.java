@@ -26,6 +26,7 @@ import io.quorate.raftqueue.api.message.PeekResult;
 import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.api.message.Streams;
 import io.quorate.raftqueue.api.records.MessageRecords;
+import io.quorate.raftqueue.api.stats.LocalConsumers;
 import io.quorate.raftqueue.api.stats.MessageCounts;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.api.trash.Trash;
@@ -260,6 +261,9 @@ public interface Broker {
 
   /** The consumers with unacknowledged messages of a queue, and its single active consumer. */
   CompletableFuture<List<QueueStats.OfConsumer>> consumerStats(QueueRef queue);
+
+  /** The consumers and gets of this node, by the id of their queue. It asks no leader. */
+  Map<Long, LocalConsumers> localConsumers();
 
   /** Ready and unacknowledged messages, and consumers, of all queues of a shard together. */
   default CompletableFuture<QueueStats> totals(int shard) {

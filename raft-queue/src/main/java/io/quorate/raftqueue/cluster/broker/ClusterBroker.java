@@ -40,6 +40,7 @@ import io.quorate.raftqueue.api.message.PeekResult;
 import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.api.message.Streams;
 import io.quorate.raftqueue.api.records.MessageRecords;
+import io.quorate.raftqueue.api.stats.LocalConsumers;
 import io.quorate.raftqueue.api.stats.MessageCounts;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.api.trash.Trash;
@@ -401,6 +402,16 @@ public final class ClusterBroker implements Broker {
   @Override
   public CompletableFuture<List<QueueStats.OfConsumer>> consumerStats(QueueRef queue) {
     return request(queue, client -> client.requests().consumerStats(queue));
+  }
+
+  @Override
+  public Map<Long, LocalConsumers> localConsumers() {
+    Map<Long, LocalConsumers> all = new LinkedHashMap<>();
+    // One round can miss a queue that moves to a shard which that round has passed.
+    for (int round = 0; round < 2; round++) {
+      clients.values().forEach(client -> all.putAll(client.localConsumers()));
+    }
+    return all;
   }
 
   @Override

@@ -67,7 +67,9 @@ final class NodeCommands {
 
   private static void drain(Invocation call) {
     changeState(call, "active", "draining");
-    call.printer().warn("the node gives up its leaders, but serves its clients until it stops");
+    call.printer()
+        .warn(
+            "the node gives up its leaders and leaves new jobs to other nodes, but keeps its clients until it stops");
   }
 
   /** A node that is being removed, or is a standby, must stay so. */
