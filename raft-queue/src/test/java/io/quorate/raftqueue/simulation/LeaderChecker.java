@@ -178,6 +178,23 @@ final class LeaderChecker {
     message.movesWhenSent.put(to, message.moves());
   }
 
+  private void checkNoRetryIsOvertaken(TrackedMessage message) {
+    if (message.group == 0 || !sim.queueSettings(message.queue).messageGroups()) {
+      return;
+    }
+    for (TrackedMessage other : messages.of(message.queue)) {
+      sim.check(
+          other.group != message.group
+              || other.position >= message.position
+              || other.removed
+              || other.requeues == 0
+              || sim.timeMs() >= other.readyAtMs - 2 * Simulation.CLOCK_ERROR_MS,
+          message.tag(),
+          "sent while %s of the same group waits for its retry",
+          other.payload);
+    }
+  }
+
   /** The highest delivery limit that a leader can have known when it decided on a delivery. */
   private long highestLimit(SimProcess leader, Receiver receiver, TrackedMessage message) {
     int oldest = leader.knownPolicies();
@@ -214,6 +231,9 @@ final class LeaderChecker {
             "sent after %s of the same group",
             other.payload);
       }
+    }
+    if (sender.equals(epoch) && !receiver.autoAck()) { // else it was decided earlier
+      checkNoRetryIsOvertaken(message);
     }
     sim.check(first || redelivered, tag, "delivered again without the flag redelivered");
     sim.check(

@@ -65,6 +65,15 @@ final class Simulation implements AutoCloseable {
 
   static final QueueSettings MESSAGE_GROUPS = declared(Map.of("x-message-groups", true));
 
+  private static final QueueSettings GROUPS_WITH_PAUSES =
+      declared(
+          Map.of(
+              "x-message-groups", true,
+              "x-delayed-retry-type", "all",
+              "x-delayed-retry-min", 40,
+              "x-delayed-retry-multiplier", 1.5,
+              "x-delayed-retry-max", 90));
+
   private static final List<QueueSettings> RULES =
       List.of(
           QueueSettings.NONE,
@@ -488,6 +497,8 @@ final class Simulation implements AutoCloseable {
         anyRules()
             ? RULES.get((int) ((id + features.firstRule()) % RULES.size()))
             : QueueSettings.NONE;
+    // It is not drawn, so that the other seeds keep their runs.
+    rules = rules.messageGroups() && seed % 5 == 3 ? GROUPS_WITH_PAUSES : rules;
     rules = features.keys() ? FeatureChecker.settings(id + seed / 6) : rules;
     rules = policies.isOn() ? policies.settings(id, knownPolicies) : rules;
     return deadLetters() ? withDeadLetters(rules, features.history() ? "history" : null) : rules;
