@@ -269,6 +269,33 @@ class TrashTest extends ThreeNodeFixture {
   }
 
   @Test
+  void aGroupThatWaitedForARetryReturnsInItsOrder() throws Exception {
+    declare(
+        "grouped",
+        Map.of(
+            "x-message-groups",
+            true,
+            "x-delayed-retry-type",
+            "all",
+            "x-delayed-retry-min",
+            3_600_000),
+        List.of());
+    publish(
+        "",
+        "grouped",
+        new BasicProperties.Builder().headers(Map.of("x-group", "a")),
+        List.of("first", "second"));
+    channel.basicReject(channel.basicGet("grouped", false).getEnvelope().getDeliveryTag(), true);
+    awaitAsserted(() -> assertThat(quorate.succeed("queue show grouped")).contains("Delayed: 1"));
+    assertThat(channel.basicGet("grouped", true)).isNull();
+    channel.queuePurge("grouped");
+
+    quorate.succeed("trash restore grouped");
+
+    assertThat(drain("grouped")).containsExactly("first", "second");
+  }
+
+  @Test
   void aStreamReturnsWithTheRecordsOfAllProtocols() throws Exception {
     List<String> records = fillStream("events");
     String deleted = quorate.succeed("queue delete events");

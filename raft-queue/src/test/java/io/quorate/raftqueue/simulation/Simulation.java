@@ -68,11 +68,16 @@ final class Simulation implements AutoCloseable {
   private static final QueueSettings GROUPS_WITH_PAUSES =
       declared(
           Map.of(
-              "x-message-groups", true,
-              "x-delayed-retry-type", "all",
-              "x-delayed-retry-min", 40,
-              "x-delayed-retry-multiplier", 1.5,
-              "x-delayed-retry-max", 90));
+              "x-message-groups",
+              true,
+              "x-delayed-retry-type",
+              "all",
+              "x-delayed-retry-min",
+              40,
+              "x-delayed-retry-multiplier",
+              1.5,
+              "x-delayed-retry-max",
+              90));
 
   private static final List<QueueSettings> RULES =
       List.of(

@@ -16,6 +16,7 @@ import io.quorate.raftqueue.queue.leader.fifo.Removals.Reason;
 import io.quorate.raftqueue.queue.leader.lifecycle.QueueLeader;
 import io.quorate.raftqueue.queue.leader.messages.UnackedMessages;
 import io.quorate.raftqueue.queue.leader.turns.Turn;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -80,7 +81,12 @@ final class FifoReleases implements QueueLeader.Releases {
         feedback.equals(messages.getFeedback())
             ? operation
             : operation.toBuilder().setRequeue(messages.toBuilder().setFeedback(feedback)).build();
-    return Operations.withPositions(checked, valid, queue.rules.delays.retryTimes(valid, feedback));
+    List<Long> retries = queue.rules.delays.retryTimes(valid, feedback);
+    QueueMessages stored = queue.stored();
+    if (stored != null && !retries.isEmpty()) {
+      valid.forEach(position -> queue.states.beginRetry(stored, position));
+    }
+    return Operations.withPositions(checked, valid, retries);
   }
 
   /** Whether a node that closes all its connections returns messages that its clients had. */

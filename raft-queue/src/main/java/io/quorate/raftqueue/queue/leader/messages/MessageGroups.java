@@ -47,8 +47,8 @@ public final class MessageGroups {
   }
 
   /**
-   * @param consumer null if a transaction holds the message, and nobody may receive its group
-   *     meanwhile
+   * @param consumer null if the message is on its way to a retry or held by a transaction, and
+   *     nobody may receive its group meanwhile
    */
   private record Unacked(Group group, @Nullable Consumer consumer) {}
 
@@ -66,7 +66,7 @@ public final class MessageGroups {
 
   /**
    * No consumer for now: some that are not handed over yet may have messages of the group, or
-   * several have some, or a transaction holds one.
+   * several have some, or a transaction holds one, or one is on its way to a retry.
    */
   private static final Object UNKNOWN = new Object();
 

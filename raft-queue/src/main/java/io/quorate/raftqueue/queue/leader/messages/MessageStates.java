@@ -193,6 +193,16 @@ public final class MessageStates implements MessageView {
     ready.remove(position);
   }
 
+  /**
+   * A requeue with a pause is in the log. The group waits from now on, also for its consumer. If a
+   * transaction with that requeue is refused, the leader requeues the message all the same.
+   */
+  public void beginRetry(QueueMessages messages, long position) {
+    if (MessageGroups.hasGroup(messages, position)) {
+      groups().onDelivered(messages, position, null);
+    }
+  }
+
   /** A delivery was lost with its link. */
   public void reclaim(QueueMessages messages, long position) {
     require(unacked.get(position) != null, "reclaim", position);
