@@ -197,6 +197,16 @@ class TypedWordsTest {
     assertThat(upstream.get("max-hops")).isEqualTo(json("2"));
   }
 
+  @Test
+  void aFractionInAPolicyIsListedWhole() throws Exception {
+    api.succeed(
+        "PUT",
+        "policies/%2F/slow",
+        "{'pattern': '^slow$', 'definition': {'delayed-retry-jitter': 0.25}}");
+
+    assertThat(done("policy", "list")).contains("delayed-retry-jitter=0.25");
+  }
+
   /** The command line cannot read the table of the node, so it has a list of its own. */
   @Test
   void eachArgumentOfAQueueGetsTheTypeThatTheNodeExpects() {

@@ -142,7 +142,7 @@ final class PolicyServiceImpl extends PolicyServiceGrpc.PolicyServiceImplBase {
         .forEach(
             (key, value) -> {
               PolicySetting.Builder setting = policy.addSettingsBuilder().setKey(key);
-              if (value instanceof Number number) {
+              if (value instanceof Number number && number.doubleValue() == number.longValue()) {
                 setting.setNumber(number.longValue());
               } else {
                 setting.setText(String.valueOf(value));
