@@ -13,6 +13,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -87,6 +88,27 @@ class HealthyDayTest extends ThreeNodeFixture {
             assertThat(quorate.succeed("queue show late.jobs"))
                 .contains("Problem: Consumers have exceeded their timeout of 200 ms once"));
     prompt.close();
+  }
+
+  @Test
+  void aWorkerThatIsBusyWithAnotherQueueIsNamed() throws Exception {
+    declare("shared.long", Map.of(), numbers(1));
+    declare("shared.short", Map.of(), List.of());
+    try (Channel worker = connection.createChannel()) {
+      CountDownLatch busy = new CountDownLatch(1);
+      worker.basicQos(1, true);
+      worker.basicConsume("shared.long", false, (tag, job) -> busy.countDown(), tag -> {});
+      worker.basicConsume("shared.short", false, (tag, job) -> {}, tag -> {});
+      busy.await();
+
+      awaitAsserted(
+          () -> {
+            publish("", "shared.short", new BasicProperties.Builder(), numbers(300));
+            return assertThat(quorate.succeed("queue show shared.short"))
+                .contains("busy with other queues behind a shared prefetch");
+          });
+      assertThat(troubled("shared.long")).isEmpty();
+    }
   }
 
   @Test
