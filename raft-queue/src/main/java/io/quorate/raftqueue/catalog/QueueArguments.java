@@ -118,12 +118,15 @@ public final class QueueArguments {
       Set<String> names, Function<QueueArgument, String> nameOf, int level) {
     for (QueueArgument row : QueueArgument.values()) {
       if (!isKnownAt(row, level) && names.contains(nameOf.apply(row))) {
-        return Refusals.precondition(
-            "'%s' needs all nodes on this release: run 'quorate cluster upgrade'"
-                .formatted(nameOf.apply(row)));
+        return needsUpgrade(nameOf.apply(row));
       }
     }
     return null;
+  }
+
+  static Refused needsUpgrade(String name) {
+    return Refusals.precondition(
+        "'%s' needs all nodes on this release: run 'quorate cluster upgrade'".formatted(name));
   }
 
   /**

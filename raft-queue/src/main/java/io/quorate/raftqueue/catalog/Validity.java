@@ -9,6 +9,7 @@ import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueMove;
 import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.pattern.NamePattern;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
@@ -205,6 +206,10 @@ final class Validity {
     }
     refused =
         QueueArguments.checkLevel(policy.settings().keySet(), QueueArgument::policyKey, level);
+    String retryType = QueueArgument.RETRY_TYPE.policyKey();
+    if (policy.operator() && policy.settings().containsKey(retryType) && level < Release.LEVEL_5) {
+      refused = QueueArguments.needsUpgrade(retryType); // release 0.4.0 would ignore it there
+    }
     return refused == null ? checkFederation(policy) : refused;
   }
 

@@ -8,6 +8,8 @@ import io.quorate.log.v1.CatalogProposal;
 import io.quorate.log.v1.StoredVerdict;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.RetryPauses;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +28,19 @@ class RetryArgumentsTest {
       assertThat(refusal(at(4), change)).contains(key, "quorate cluster upgrade");
       assertThat(refusal(at(5), change)).isEmpty();
     }
+  }
+
+  @Test
+  void fromLevel5TheRetryTypeOfAnOperatorPolicyWins() {
+    Map<String, Object> keys = Map.of("delayed-retry-type", "disabled");
+    CatalogChange change =
+        new CatalogChange.PutPolicy(new PolicyDefinition("/", "p", true, ".*", "queues", 0, keys));
+    Map<String, Object> policy = Map.of("delayed-retry-type", "all", "delayed-retry-min", 5L);
+
+    assertThat(refusal(at(4), change)).contains("delayed-retry-type", "quorate cluster upgrade");
+    assertThat(refusal(at(5), change)).isEmpty();
+    assertThat(QueueSettings.of(Map.of(), policy, Map.of()).retryPauses().minMs()).isEqualTo(5);
+    assertThat(QueueSettings.of(Map.of(), policy, keys).retryPauses()).isEqualTo(RetryPauses.NONE);
   }
 
   @Test

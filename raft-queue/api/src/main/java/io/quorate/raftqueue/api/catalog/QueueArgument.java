@@ -44,7 +44,7 @@ public enum QueueArgument {
   RETRY_TYPE(
       "delayed-retry-type",
       oneOf("disabled", "all", "failed", "returned"),
-      Use.SETTING,
+      Use.LIMIT,
       Merge.POLICY),
   DEAD_LETTER_EXCHANGE("dead-letter-exchange", Values.STRING, Use.SETTING),
   DEAD_LETTER_ROUTING_KEY("dead-letter-routing-key", Values.STRING, Use.SETTING),
