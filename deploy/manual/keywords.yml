@@ -28,6 +28,7 @@ console:
   "": management ui web interface gui disable session timeout chart history
 dead-letters:
   retries: retry count delay backoff exponential jitter multiplier requeue failed nack reject delivery limit max attempts redelivery
+  what-counts-as-an-attempt: retry-counts failures x-acquired-count x-delivery-count nack 4.3 restart
   dead-letters: dlx dlq dead letter exchange queue x-death cycle ttl retry
 deduplication:
   "": deduplicate dedup plugin idempotent

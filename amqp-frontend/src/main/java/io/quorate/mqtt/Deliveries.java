@@ -6,6 +6,7 @@ import io.quorate.frontend.core.metrics.DropReason;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.frontend.message.MqttFormat;
 import io.quorate.message.v1.Delivery;
+import io.quorate.message.v1.Feedback;
 import io.quorate.message.v1.Message;
 import io.quorate.mqtt.Subscriptions.Match;
 import io.quorate.mqtt.protocol.Acknowledgement;
@@ -16,6 +17,7 @@ import io.quorate.mqtt.protocol.Property;
 import io.quorate.mqtt.protocol.Publish;
 import io.quorate.mqtt.protocol.ReasonCode;
 import io.quorate.mqtt.protocol.Topics;
+import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -499,12 +501,13 @@ final class Deliveries {
 
   /** A consumer has ended: its messages are ready again, for the client's next connection. */
   void requeue(SessionConsumer consumer) {
+    Feedback feedback = connection.endpoint().isOpen() ? null : Broker.FAILED;
     for (Iterator<Unacked> all = unacked.values().iterator(); all.hasNext(); ) {
       Unacked delivered = all.next();
       if (delivered.consumer() == consumer) {
         all.remove();
         if (!delivered.isReceived()) { // else its ack is on its way
-          acks.add(AckBatch.Kind.REQUEUE, consumer.acks(), delivered.position());
+          acks.add(AckBatch.Kind.REQUEUE, consumer.acks(), delivered.position(), feedback);
         }
       }
     }

@@ -7,6 +7,7 @@ import io.quorate.frontend.core.publishing.Transaction;
 import io.quorate.frontend.core.publishing.Transaction.HeldAck;
 import io.quorate.frontend.core.publishing.UnackedDeliveries;
 import io.quorate.frontend.message.BasicFormat;
+import io.quorate.frontend.message.DeliveryCounts;
 import io.quorate.frontend.message.StompFormat;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
@@ -77,7 +78,7 @@ final class Deliveries {
     if (to.isOfStream()) {
       headers.put("x-stream-offset", Long.toString(delivery.getPosition()));
     } else if (delivery.getDeliveryCount() > 0 && to.queue().ref().replicated()) {
-      headers.put("x-delivery-count", Integer.toString(delivery.getDeliveryCount()));
+      DeliveryCounts.forEach(delivery, (name, count) -> headers.put(name, count.toString()));
     }
     StompFormat.addHeaders(message, headers);
     to.onSent(delivery, to.isAutoAck);

@@ -1,5 +1,6 @@
 package io.quorate.bridge;
 
+import io.quorate.frontend.message.DeliveryCounts;
 import io.quorate.message.v1.Message;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -19,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Returns {
   /** The headers in which brokers count deliveries. */
-  public static final List<String> COUNTS = List.of("x-delivery-count", "x-acquired-count");
+  public static final List<String> COUNTS =
+      List.of(DeliveryCounts.COUNTED, DeliveryCounts.ACQUIRED);
 
   /** The prefetch grows when so many times its messages have passed without a refusal. */
   private static final int ROUNDS = 8;

@@ -13,15 +13,19 @@ import io.quorate.frontend.core.publishing.Transaction;
 import io.quorate.frontend.core.publishing.UnackedDeliveries;
 import io.quorate.frontend.core.socket.EventQueue;
 import io.quorate.frontend.message.BasicFormat;
+import io.quorate.frontend.message.DeliveryCounts;
 import io.quorate.frontend.message.PropertyEncoder;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Feedback;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.message.GetResult;
 import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -31,9 +35,6 @@ import org.jspecify.annotations.Nullable;
  * ConsumerCredit#isLimitedHere}.
  */
 final class Deliveries {
-
-  /** The header that counts how often a message was requeued, of type long. */
-  static final String DELIVERY_COUNT = "x-delivery-count";
 
   private record Parked(Consumer consumer, Delivery delivery) {}
 
@@ -47,9 +48,10 @@ final class Deliveries {
   private final UnackedDeliveries unacked = new UnackedDeliveries();
   private final ArrayDeque<Parked> parked = new ArrayDeque<>();
   // created once: acks must not allocate
-  private final UnackedDeliveries.Receiver ackNow = receiver(Kind.ACK);
-  private final UnackedDeliveries.Receiver rejectNow = receiver(Kind.REJECT);
-  private final UnackedDeliveries.Receiver requeueNow = receiver(Kind.REQUEUE);
+  private final UnackedDeliveries.Receiver ackNow = receiver(Kind.ACK, null);
+  private final UnackedDeliveries.Receiver rejectNow = receiver(Kind.REJECT, null);
+  private final UnackedDeliveries.Receiver requeueNow = receiver(Kind.REQUEUE, null);
+  private final UnackedDeliveries.Receiver failNow = receiver(Kind.REQUEUE, Broker.FAILED);
   private long lastTag;
 
   Deliveries(
@@ -118,15 +120,18 @@ final class Deliveries {
             message.getRoutingKey()),
         consumer.isOfStream()
             ? PropertyEncoder.withStreamOffset(message.getProperties(), delivery.getPosition())
-            : properties(consumer.queue().ref(), message, delivery.getDeliveryCount()),
+            : properties(consumer.queue().ref(), message, delivery),
         message.getBody());
   }
 
   /** As RabbitMQ's quorum queues, replicated queues tell how often a message was requeued. */
-  private static ByteString properties(QueueRef queue, Message message, int deliveryCount) {
-    return deliveryCount == 0 || !queue.replicated()
-        ? message.getProperties()
-        : PropertyEncoder.withHeader(message.getProperties(), DELIVERY_COUNT, (long) deliveryCount);
+  private static ByteString properties(QueueRef queue, Message message, Delivery delivery) {
+    if (delivery.getDeliveryCount() == 0 || !queue.replicated()) {
+      return message.getProperties();
+    }
+    Map<String, Object> counts = new LinkedHashMap<>();
+    DeliveryCounts.forEach(delivery, counts::put);
+    return PropertyEncoder.withAddedHeaders(message.getProperties(), counts);
   }
 
   /** Acks make room for parked deliveries, and so do slots that return. */
@@ -169,27 +174,42 @@ final class Deliveries {
   /**
    * @param message as the client receives it
    */
-  void writeFetched(BasicGetOk method, QueueRef queue, Message message, int deliveryCount) {
-    output.writeContent(method, properties(queue, message, deliveryCount), message.getBody());
+  void writeFetched(BasicGetOk method, QueueRef queue, Message message, Delivery delivery) {
+    output.writeContent(method, properties(queue, message, delivery), message.getBody());
   }
 
   // ---- from the client
 
   /**
-   * {@code basic.ack}, {@code nack} and {@code reject}.
+   * {@code basic.ack} and {@code nack}.
    *
    * @param tag 0 with {@code multiple} means all
    */
   void ack(long tag, boolean multiple, Kind kind) {
-    UnackedDeliveries.Receiver receiver =
+    answer(
+        tag,
+        multiple,
         transaction.isSelected()
-            ? (at, batch, position) ->
-                transaction.hold(new Transaction.HeldAck(at, batch, position, kind))
+            ? holder(kind, null)
             : switch (kind) {
               case ACK -> ackNow;
               case REJECT -> rejectNow;
               case REQUEUE -> requeueNow;
-            };
+            });
+  }
+
+  /**
+   * {@code basic.reject}. As in RabbitMQ 4.3, its requeue is a failure, and that of a nack is none.
+   */
+  void reject(long tag, boolean requeue) {
+    if (requeue) {
+      answer(tag, false, transaction.isSelected() ? holder(Kind.REQUEUE, Broker.FAILED) : failNow);
+    } else {
+      ack(tag, false, Kind.REJECT);
+    }
+  }
+
+  private void answer(long tag, boolean multiple, UnackedDeliveries.Receiver receiver) {
     boolean isKnown;
     if (tag == 0 && multiple) {
       unacked.removeAll(receiver);
@@ -233,13 +253,16 @@ final class Deliveries {
     output.requestFlush();
   }
 
-  private UnackedDeliveries.Receiver receiver(Kind kind) {
-    return (tag, batch, position) -> release(kind, batch, position);
+  private UnackedDeliveries.Receiver receiver(Kind kind, @Nullable Feedback feedback) {
+    return (tag, batch, position) -> {
+      acks.add(kind, batch, position, feedback);
+      onAcked(batch);
+    };
   }
 
-  private void release(Kind kind, AckBatch batch, long position) {
-    acks.add(kind, batch, position);
-    onAcked(batch);
+  private UnackedDeliveries.Receiver holder(Kind kind, @Nullable Feedback feedback) {
+    return (tag, batch, position) ->
+        transaction.hold(new Transaction.HeldAck(tag, batch, position, kind, feedback));
   }
 
   private void onAcked(AckBatch batch) {
@@ -256,11 +279,7 @@ final class Deliveries {
   /** The channel is closed: requeues all unacknowledged deliveries, uncommitted acks included. */
   void requeueAll(@Nullable Feedback feedback) {
     rollback();
-    unacked.removeAll(
-        (tag, batch, position) -> {
-          acks.add(Kind.REQUEUE, batch, position, feedback);
-          onAcked(batch);
-        });
+    unacked.removeAll(receiver(Kind.REQUEUE, feedback));
     parked.forEach(this::requeueParked);
     parked.clear();
   }

@@ -112,11 +112,12 @@ final class MethodDispatcher {
       }
       case BASIC_NACK -> {
         BasicNack nack = (BasicNack) method;
-        deliveries.ack(nack.deliveryTag(), nack.multiple(), kind(nack.requeue()));
+        deliveries.ack(
+            nack.deliveryTag(), nack.multiple(), nack.requeue() ? Kind.REQUEUE : Kind.REJECT);
       }
       case BASIC_REJECT -> {
         BasicReject reject = (BasicReject) method;
-        deliveries.ack(reject.deliveryTag(), false, kind(reject.requeue()));
+        deliveries.reject(reject.deliveryTag(), reject.requeue());
       }
       default -> {
         acks.flush(true);
@@ -168,10 +169,6 @@ final class MethodDispatcher {
   }
 
   // ---- class basic
-
-  private static Kind kind(boolean requeue) {
-    return requeue ? Kind.REQUEUE : Kind.REJECT;
-  }
 
   private void qos(BasicQos method) {
     if (method.prefetchSize() != 0) {
@@ -251,7 +248,7 @@ final class MethodDispatcher {
     methods.reply(
         () -> {
           memory.hold(-result.payload());
-          deliveries.writeFetched(ok, queue.ref(), message, delivery.getDeliveryCount());
+          deliveries.writeFetched(ok, queue.ref(), message, delivery);
         },
         () -> {
           memory.hold(-result.payload());
@@ -268,7 +265,8 @@ final class MethodDispatcher {
       metrics.dropped(DropReason.CONSUMER_GONE);
       tap.watch().onWithheld(queue, delivery, DropReason.CONSUMER_GONE);
     } else if (delivery != null) {
-      broker.requeue(queue.ref(), late.consumer(), new long[] {delivery.getPosition()}, IGNORED);
+      long[] positions = {delivery.getPosition()};
+      broker.giveBack(queue.ref(), late.consumer(), positions, false, Broker.UNSENT, IGNORED);
     }
   }
 

@@ -136,7 +136,7 @@ public final class Amqp10Format {
       annotations.putAll(AddedAnnotations.decode(message));
     }
     if (delivery.getDeliveryCount() > 0) {
-      annotations.put(new Symbol("x-delivery-count"), (long) delivery.getDeliveryCount());
+      DeliveryCounts.forEach(delivery, (name, count) -> annotations.put(new Symbol(name), count));
     }
     annotations.put(new Symbol("x-exchange"), HeaderValues.toAmqp10(message.getExchange()));
     annotations.put(new Symbol("x-routing-key"), HeaderValues.toAmqp10(message.getRoutingKey()));

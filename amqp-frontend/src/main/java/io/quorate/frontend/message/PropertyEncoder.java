@@ -67,11 +67,16 @@ public final class PropertyEncoder {
 
   /** Adds a header, or replaces one of the same name. */
   public static ByteString withHeader(ByteString encoded, String name, Object value) {
+    return withAddedHeaders(encoded, Map.of(name, value));
+  }
+
+  /** Adds headers, or replaces those of the same names. */
+  public static ByteString withAddedHeaders(ByteString encoded, Map<String, Object> added) {
     BasicProperties properties = ContentHeader.of(0, encoded.toByteArray()).properties();
     Map<String, @Nullable Object> before = properties.headers();
     Map<String, @Nullable Object> headers =
         before == null ? new LinkedHashMap<>() : new LinkedHashMap<>(before);
-    headers.put(name, value);
+    headers.putAll(added);
     return encode(properties, headers, properties.replyTo());
   }
 

@@ -1,6 +1,7 @@
 package io.quorate.amqp.channel;
 
 import io.quorate.frontend.core.consuming.QueueTransformation;
+import io.quorate.frontend.message.DeliveryCounts;
 import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.frontend.message.StreamEntries;
@@ -25,7 +26,8 @@ public final class KnownArguments {
     return Set.of(
         PublishedMessage.CC,
         PublishedMessage.BCC,
-        Deliveries.DELIVERY_COUNT,
+        DeliveryCounts.COUNTED,
+        DeliveryCounts.ACQUIRED,
         PublishHeaders.DEATHS,
         PublishHeaders.FILTER_VALUE,
         StreamEntries.OFFSET,

@@ -628,7 +628,7 @@ public final class RemoteSource extends RemoteEnd implements Source {
             .build();
     Parcel parcel = new Parcel(envelope.getDeliveryTag(), message, envelope.isRedeliver(), null);
     if (parcel.isRedelivered() && isExactlyOnce()) { // what the transit queue has counted
-      parcel.editHeaders(headers -> headers.remove("x-delivery-count"));
+      parcel.editHeaders(headers -> Returns.COUNTS.forEach(headers::remove));
     }
     unacked.add(parcel.tag());
     prefetch.largestBytes = Math.max(prefetch.largestBytes, parcel.bytes());

@@ -6,6 +6,7 @@ import io.quorate.link.v1.FromShard;
 import io.quorate.link.v1.Reply;
 import io.quorate.link.v1.Request;
 import io.quorate.message.v1.Delivery;
+import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.message.DeliveryListener;
 import io.quorate.raftqueue.api.message.MessageSize;
@@ -163,12 +164,14 @@ final class LeaderMessages {
         && !pending.request().getGet().getAutoAck();
   }
 
+  /** No client has seen these messages. */
   private void requeue(ClientConsumer consumer, List<Delivery> deliveries) {
     long[] positions = deliveries.stream().mapToLong(Delivery::getPosition).toArray();
     for (long position : positions) {
       consumer.addUnacked(position);
     }
-    client.requeue(consumer.queue(), consumer.id(), positions, outcome -> {});
+    client.giveBack(
+        consumer.queue(), consumer.id(), positions, false, Broker.UNSENT, outcome -> {});
   }
 
   // ---- deliveries

@@ -8,6 +8,7 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
 import io.quorate.log.v1.Run;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.queue.ApplyListener;
@@ -390,7 +391,11 @@ final class Oracle implements ApplyListener, QueueListener {
       // Only the loss of a node leaves the count as it is: the leader requeues, or a hold is
       // overdue.
       boolean isOverdue = applied.getEndHold().getIsOverdue() && state.level() >= Release.LEVEL_5;
-      boolean isRight = added == (isOverdue ? 0 : 1) || (added == 0 && !fromClient);
+      // A node also returns the messages that arrive too late for a request, and no consumer has.
+      boolean isUnsent =
+          applied.getRequeue().getFeedback().equals(Broker.UNSENT)
+              && message.unconfirmedRequeues.isEmpty();
+      boolean isRight = added == (isOverdue ? 0 : 1) || (added == 0 && (!fromClient || isUnsent));
       sim.check(isRight, message.tag(), "a requeue counts %d times", added);
       message.counts.add(count);
       message.requeued.add(queue.withFeedback(position, stored));

@@ -71,7 +71,16 @@ final class ShardScript {
     String describe(Delivery delivery) {
       String body = delivery.getMessage().getBody().toStringUtf8();
       positions.put(body, delivery.getPosition());
-      return body + (delivery.getRedelivered() ? ", redelivered" : "");
+      int requeues = delivery.getDeliveryCount();
+      String counts =
+          ": %d requeues, %d counted, %d unanswered"
+              .formatted(
+                  requeues,
+                  requeues - delivery.getFreeRequeues(),
+                  delivery.getMessage().getFailures());
+      return body
+          + (delivery.getRedelivered() ? ", redelivered" : "")
+          + (showsCounts ? counts : "");
     }
 
     @Override
@@ -100,6 +109,7 @@ final class ShardScript {
 
   private final List<String> events = new ArrayList<>();
   private final Map<String, Receiver> receivers = new HashMap<>();
+  private boolean showsCounts;
   private SteppedShard shard = new SteppedShard(new TreeSet<>(), false, events::add);
 
   /** Returns the script with the events that each of its commands causes. */
@@ -211,6 +221,7 @@ final class ShardScript {
       case "begin-backup" -> shard.pauseForBackup();
       case "end-backup" -> shard.resumeAfterBackup();
       case "lose-nodes" -> shard.loseNodes();
+      case "show-counts" -> showsCounts = true;
       case "show-ledger" -> events.add(shard.ledger().toString());
       case "message-groups" -> shard.useMessageGroups();
       case "level" -> shard.level = Integer.parseInt(first);
@@ -283,12 +294,13 @@ final class ShardScript {
                       .addNumbered(message(words.get(1)).clearMessage())
                       .build(),
                   outcome("hold-number " + words.get(1)));
-      case "end-hold" ->
-          frontend(first)
-              .client
-              .send(
-                  Outbox.endHold(transaction(number(words, "id", 1)), words.contains("committed")),
-                  outcome("end-hold"));
+      case "end-hold" -> {
+        Operation.Builder end =
+            Outbox.endHold(transaction(number(words, "id", 1)), words.contains("committed"))
+                .toBuilder();
+        end.getEndHoldBuilder().setIsOverdue(words.contains("overdue"));
+        frontend(first).client.send(end.build(), outcome("end-hold"));
+      }
       case "cancel-transaction" ->
           frontend(first)
               .client
@@ -487,6 +499,9 @@ final class ShardScript {
     Feedback feedback =
         Feedback.newBuilder()
             .setFailed(words.contains("failed"))
+            .setIsUncounted(words.contains("uncounted"))
+            .setIsInterrupted(words.contains("interrupted"))
+            .setIsByNode(words.contains("by-node"))
             .setRetryAtMs(number(words, "at", 0))
             .build();
     receiver.frontend.client.giveBack(

@@ -20,7 +20,10 @@ class StoredWillsTest {
 
   private static final String FAILOVER = "lead;connect n2;handover-timeout;slow-handover-timeout";
   private static final List<String> LOSSES =
-      List.of("cancel c1;requeue c1 will", "disconnect n1;unlink n1;reconnect-grace");
+      List.of(
+          "cancel c1;requeue c1 will",
+          "cancel c1;give-back c1 will uncounted interrupted by-node",
+          "disconnect n1;unlink n1;reconnect-grace");
   private static final List<String> NOISE =
       List.of(FAILOVER, "stats n2", "lag-catalog;refresh-catalog");
   private static final String PUBLISHED = "dead letter will";

@@ -68,6 +68,11 @@ final class AmqpDifferences {
               "They can have a delivery limit.",
               m -> m.is("header x-delivery-count", ABSENT, "\\d+L") && !m.follows(QUORUM)),
           new Difference(
+              "Before release 4.3, a redelivery has no `x-acquired-count`.",
+              "It has that header.",
+              "Programs for RabbitMQ 4.3 read it.",
+              m -> m.is("header x-acquired-count", ABSENT, "\\d+L")),
+          new Difference(
                   "The limit `x-max-length-bytes` counts only bodies.",
                   "It counts properties too.",
                   "Large headers must not evade the limit.",

@@ -29,7 +29,12 @@ final class StompCases {
               "Only quorum queues set `x-delivery-count`.",
               "Durable classic queues set it too.",
               "They can have a delivery limit.",
-              m -> m.follows("NACK") && m.is("x-delivery-count", Mismatch.ABSENT, "\\d")));
+              m -> m.follows("NACK") && m.is("x-delivery-count", Mismatch.ABSENT, "\\d")),
+          new Difference(
+              "Before release 4.3, a redelivery has no `x-acquired-count`.",
+              "It has that header.",
+              "Programs for RabbitMQ 4.3 read it.",
+              m -> m.follows("NACK") && m.is("x-acquired-count", Mismatch.ABSENT, "\\d")));
 
   static final Subject SUBJECT =
       new Subject(

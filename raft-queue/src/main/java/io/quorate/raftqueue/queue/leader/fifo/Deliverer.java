@@ -17,6 +17,7 @@ import io.quorate.raftqueue.queue.leader.consumers.PendingGet;
 import io.quorate.raftqueue.queue.leader.consumers.QueueSlots;
 import io.quorate.raftqueue.queue.leader.consumers.Unacked;
 import io.quorate.raftqueue.queue.leader.delivery.Dispatch;
+import io.quorate.raftqueue.queue.leader.messages.Attempts;
 import io.quorate.raftqueue.queue.leader.messages.MessageGroups;
 import io.quorate.raftqueue.queue.leader.turns.Act;
 import io.quorate.raftqueue.queue.leader.turns.CostMeter;
@@ -204,7 +205,7 @@ public final class Deliverer {
         }
         return true;
       }
-      if (!deliver(dispatch, state, withFeedback(state, message), turn)) {
+      if (!deliver(dispatch, state, withFeedback(state, message, turn), turn)) {
         return true; // until the watermark is raised, or the catalog or a node has answered
       }
       queue.context.state().store().readAhead(messages, position);
@@ -213,13 +214,14 @@ public final class Deliverer {
   }
 
   /** Before the delivery: a consumer without acks gets the message when its queue has lost it. */
-  private QueuedMessage withFeedback(QueueState state, QueuedMessage stored) {
+  private QueuedMessage withFeedback(QueueState state, QueuedMessage stored, Turn turn) {
     return !queue.watermark.isRedelivered(stored.position(), stored.deliveryCount())
         ? stored
         : new QueuedMessage(
             stored.position(),
             state.withFeedback(stored.position(), stored.message()),
-            stored.deliveryCount());
+            stored.deliveryCount(),
+            Attempts.freeRequeues(state.messages(), stored.position(), turn.settings()));
   }
 
   /** Delivers or offers a message. False if it waits for the watermark, the catalog or a node. */
@@ -317,6 +319,7 @@ public final class Deliverer {
             .setPosition(message.position())
             .setRedelivered(redelivered)
             .setDeliveryCount(message.deliveryCount())
+            .setFreeRequeues(message.freeRequeues())
             .setAreFailuresCounted(
                 message.deliveryCount() > 0 && queue.context.state().keepsFeedback())
             .setMessage(message.message())

@@ -132,15 +132,15 @@ final class FifoSubscriptions implements QueueLeader.Subscriptions {
 
   /** Consumers and gets have kept their messages for too long. */
   void endOverdue(Set<Consumer> consumers, List<Long> gotten) {
-    queue.releases().requeue(gotten);
-    end(consumers);
+    queue.releases().requeueOverdue(gotten);
+    queue.releases().requeueOverdue(end(consumers));
     if (queue.leaders.consumersKnown()) {
       queue.deletion().closeIfAbandoned();
     }
   }
 
-  /** Ends consumers, and requeues their messages. */
-  private void end(Set<Consumer> ended) {
+  /** Ends consumers, and returns the positions of their messages, which the caller requeues. */
+  private List<Long> end(Set<Consumer> ended) {
     for (Consumer consumer : ended) {
       consumer.cancelled = true;
       remove(consumer);
@@ -148,7 +148,7 @@ final class FifoSubscriptions implements QueueLeader.Subscriptions {
       consumer.frontend().consumerEnded(consumer.id());
       consumer.frontend().consumerEnded(consumer.id()); // the second takes its messages
     }
-    queue.releases().requeue(queue.states.unacked().positionsOf(ended::contains));
+    return queue.states.unacked().positionsOf(ended::contains);
   }
 
   /**
@@ -170,7 +170,7 @@ final class FifoSubscriptions implements QueueLeader.Subscriptions {
                   ended.add(message.consumer());
                 }
               });
-      end(ended);
+      queue.releases().requeue(end(ended));
     }
     return !queue.states.unacked().anyRequeuing();
   }
