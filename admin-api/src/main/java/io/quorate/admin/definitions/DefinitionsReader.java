@@ -17,7 +17,9 @@ import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.InternalQueues;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.cluster.Release;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringReader;
@@ -136,6 +138,9 @@ final class DefinitionsReader {
           e);
     }
     forLater("vhosts", this::readVhost);
+    if (vhost != null && lacksRuleOfWriter(known(vhost))) {
+      warnOfRule(vhost); // such an import changes no virtual host
+    }
     forLater("parameters", this::readParameter);
     forLater("global_parameters", this::readGlobalParameter);
     vhosts.forEach(
@@ -294,7 +299,44 @@ final class DefinitionsReader {
 
   private void readVhost(JsonItem item) {
     VhostDefinition old = known(item.text("name"));
-    vhosts.put(old.name(), new VhostItem(item).applyTo(old));
+    VhostDefinition changed =
+        new VhostItem(item).applyTo(item.has(VhostItem.RETRY_COUNTS) ? old : withRuleOfWriter(old));
+    vhosts.put(old.name(), changed);
+    String warning = old.retryCounts().warningBefore(changed.retryCounts(), old.name());
+    if (warning != null) {
+      report.addWarning(warning);
+    }
+  }
+
+  /**
+   * The programs of RabbitMQ 4.3 rely on its rule for retries. A virtual host that has queues keeps
+   * its rule, because their programs may rely on the other one.
+   */
+  private VhostDefinition withRuleOfWriter(VhostDefinition old) {
+    if (!lacksRuleOfWriter(old)) {
+      return old;
+    }
+    if (broker.catalog().membership().level() < Release.LEVEL_5
+        || broker.catalog().queues(old.name()).stream()
+            .anyMatch(one -> one.has(QueueRole.Rule.IS_EXPORTED))) {
+      warnOfRule(old.name());
+      return old;
+    }
+    report.addWarning(
+        "vhost '%s' gets the retry-counts 'failures', which is the rule of RabbitMQ %s"
+            .formatted(old.name(), version));
+    return old.withRetryCounts(RetryCounts.FAILURES);
+  }
+
+  private boolean lacksRuleOfWriter(VhostDefinition known) {
+    return RetryCounts.ofRabbitMq(version) == RetryCounts.FAILURES
+        && known.retryCounts() == RetryCounts.ALL;
+  }
+
+  private void warnOfRule(String name) {
+    report.addWarning(
+        ("vhost '%s' counts every requeue towards a delivery limit, but RabbitMQ %s counts only failures. For that rule, run 'quorate vhost set %s --retry-counts failures'")
+            .formatted(name, version, name));
   }
 
   private void readParameter(JsonItem item) {

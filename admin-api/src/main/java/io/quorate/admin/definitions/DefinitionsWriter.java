@@ -10,6 +10,7 @@ import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.cluster.Release;
@@ -143,6 +144,9 @@ final class DefinitionsWriter {
       }
       out.endObject();
       writeTable("limits", new TreeMap<>(one.limits()));
+      if (one.retryCounts() != RetryCounts.ALL) {
+        out.name(VhostItem.RETRY_COUNTS).value(one.retryCounts().label());
+      }
       out.endObject();
     }
     out.endArray();

@@ -299,22 +299,31 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
   public void putVhost(PutVhostRequest request, StreamObserver<PutVhostResponse> observer) {
     replies.replyWith(
         observer,
-        call ->
-            broker
-                .refreshCatalog()
-                .thenCompose(refreshed -> putVhost(request, call.user()))
-                .thenApply(done -> PutVhostResponse.getDefaultInstance()));
+        call -> broker.refreshCatalog().thenCompose(refreshed -> putVhost(request, call.user())));
   }
 
-  private CompletableFuture<?> putVhost(PutVhostRequest request, UserDefinition caller) {
+  private CompletableFuture<PutVhostResponse> putVhost(
+      PutVhostRequest request, UserDefinition caller) {
     String type = request.getDefaultQueueType();
     if (request.hasDefaultQueueType() && !type.equals("classic") && !type.equals("quorum")) {
       throw Replies.invalid(
           "invalid default_queue_type: expected classic or quorum, got '" + type + "'");
     }
+    VhostDefinition before = broker.catalog().vhost(request.getName());
+    String warning =
+        before == null
+            ? null
+            : before
+                .retryCounts()
+                .warningBefore(changed(before, request).retryCounts(), before.name());
     return services
         .accounts()
-        .putVhost(caller, request.getName(), request.getPlan(), old -> changed(old, request));
+        .putVhost(caller, request.getName(), request.getPlan(), old -> changed(old, request))
+        .thenApply(
+            done ->
+                PutVhostResponse.newBuilder()
+                    .setWarning(Objects.requireNonNullElse(warning, ""))
+                    .build());
   }
 
   private static VhostDefinition changed(VhostDefinition old, PutVhostRequest request) {

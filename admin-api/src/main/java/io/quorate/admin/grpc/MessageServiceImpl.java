@@ -303,6 +303,7 @@ final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase
         .setPosition(delivery.getPosition())
         .setRedelivered(delivery.getRedelivered())
         .setDeliveryCount(delivery.getDeliveryCount())
+        .setFreeRequeues(delivery.getFreeRequeues())
         .setExchange(delivery.getMessage().getExchange())
         .setRoutingKey(delivery.getMessage().getRoutingKey())
         .setProperties(Structs.of(messages.properties(delivery.getMessage())))

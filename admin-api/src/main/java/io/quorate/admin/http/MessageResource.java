@@ -62,6 +62,8 @@ record MessageResource(Services services) implements Routes.Resource {
   /**
    * @param offset null unless it is in a stream; {@code appendedAt} too, which is in milliseconds
    * @param holder null unless a consumer has the message
+   * @param freeRequeues so many of the {@code deliveryCount} requeues do not count towards the
+   *     delivery limit
    */
   record Peeked(
       long position,
@@ -71,6 +73,7 @@ record MessageResource(Services services) implements Routes.Resource {
       @Json.Inline @Nullable Holder holder,
       boolean redelivered,
       int deliveryCount,
+      int freeRequeues,
       String exchange,
       String routingKey,
       Map<String, Object> properties,
@@ -177,6 +180,7 @@ record MessageResource(Services services) implements Routes.Resource {
                 services.name(node), node + "/" + peeked.getConsumer(), peeked.getUnackedMs()),
         delivery.getRedelivered(),
         delivery.getDeliveryCount(),
+        delivery.getFreeRequeues(),
         message.getExchange(),
         message.getRoutingKey(),
         properties(message),

@@ -27,6 +27,7 @@ record VhostResource(Services services) implements Routes.Resource {
       boolean protectedFromDeletion,
       Metadata metadata,
       boolean tracing,
+      String retryCounts,
       Map<String, String> clusterState,
       @Json.Inline @Nullable Quota quota,
       @Json.Inline @Nullable VhostFigures figures) {}
@@ -63,7 +64,11 @@ record VhostResource(Services services) implements Routes.Resource {
     routes
         .put("/vhosts/:name", Operation.PUT_VHOST, "creates or changes a virtual host")
         .body(
-            "description string?", "tags array?", "default_queue_type string?", "tracing boolean?")
+            "description string?",
+            "tags array?",
+            "default_queue_type string?",
+            "tracing boolean?",
+            "retry_counts string?")
         .created(this::put);
     routes
         .delete(
@@ -127,6 +132,7 @@ record VhostResource(Services services) implements Routes.Resource {
         vhost.isProtected(),
         metadata,
         vhost.isTracing(),
+        vhost.retryCounts().label(),
         states,
         quota == null ? null : new Quota(quota, services.broker().vhostBytes().used(vhost.name())),
         figures);

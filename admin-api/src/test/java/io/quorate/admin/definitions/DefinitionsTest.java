@@ -11,8 +11,10 @@ import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.rights.PasswordHash;
 import io.quorate.raftqueue.api.rights.Permissions;
@@ -30,6 +32,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class DefinitionsTest {
@@ -318,6 +321,77 @@ class DefinitionsTest {
         .isEqualTo(
             "vhosts 0 0 1, policies 0 0 2, exchanges 0 0 3, queues 0 0 3, bindings 0 0"
                 + " 5, users 0 0 0");
+  }
+
+  private static String ofRelease(String version, String vhosts) {
+    return "{'rabbitmq_version': '%s', 'vhosts': [%s]}"
+        .formatted(version, vhosts)
+        .replace('\'', '"');
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "3.13.7,ALL",
+    "4.2.4,ALL",
+    "4.3.0,FAILURES",
+    "4.10.1+2.g3,FAILURES",
+    "5.0.0,FAILURES",
+    "main,ALL"
+  })
+  void aVirtualHostWithoutQueuesGetsTheRetryRuleOfItsRelease(String version, RetryCounts rule)
+      throws Exception {
+    ImportReport report = read(ofRelease(version, "{'name': '/'}, {'name': 'new'}"), APPLY);
+
+    assertThat(cluster.catalog.vhosts())
+        .extracting(VhostDefinition::retryCounts)
+        .containsExactly(rule, rule);
+    assertThat(report.warnings()).hasSize(rule == RetryCounts.ALL ? 0 : 2);
+    CatalogBroker copy = new CatalogBroker();
+    new Definitions(copy.broker, AcceptingBridges.INSTANCE, Runnable::run)
+        .importFrom(new StringReader(write(null)), APPLY)
+        .join();
+    assertThat(copy.catalog.vhost("new").retryCounts()).isEqualTo(rule);
+  }
+
+  @Test
+  void aVirtualHostWithQueuesKeepsItsRetryRuleUnlessTheFileNamesOne() {
+    read(file("rabbitmq-4.2"), APPLY);
+    String advice = "run 'quorate vhost set shop --retry-counts failures'";
+
+    for (Options options : List.of(APPLY, new Options("shop", false, false))) {
+      assertThat(read(ofRelease("4.3.5", "{'name': 'shop'}"), options).warnings())
+          .singleElement()
+          .asString()
+          .contains(advice);
+      assertThat(cluster.catalog.vhost("shop").retryCounts()).isEqualTo(RetryCounts.ALL);
+    }
+
+    read(ofRelease("4.2.0", "{'name': 'shop', 'retry_counts': 'failures'}"), APPLY);
+    read(ofRelease("4.2.0", "{'name': 'shop'}"), APPLY);
+    assertThat(cluster.catalog.vhost("shop").retryCounts()).isEqualTo(RetryCounts.FAILURES);
+    assertThat(read(ofRelease("4.3.5", "{'name': 'shop', 'retry_counts': 'all'}"), PLAN).warnings())
+        .singleElement()
+        .asString()
+        .contains("will leave their queues");
+  }
+
+  @Test
+  void theRetryRuleWaitsForLevel5() {
+    CatalogBroker earlier = new CatalogBroker(Release.LEVEL_4);
+    Definitions upgrading =
+        new Definitions(earlier.broker, AcceptingBridges.INSTANCE, Runnable::run);
+    String named = ofRelease("4.3.5", "{'name': '/', 'retry_counts': 'failures'}");
+
+    assertThat(upgrading.importFrom(new StringReader(named), APPLY).join().refused())
+        .first()
+        .asString()
+        .contains("run 'quorate cluster upgrade'");
+    ImportReport report =
+        upgrading.importFrom(new StringReader(ofRelease("4.3.5", "{'name': 'new'}")), APPLY).join();
+    assertThat(report.warnings()).singleElement().asString().contains("--retry-counts failures");
+    assertThat(earlier.catalog.vhosts())
+        .extracting(VhostDefinition::retryCounts)
+        .containsExactly(RetryCounts.ALL, RetryCounts.ALL);
   }
 
   @Test

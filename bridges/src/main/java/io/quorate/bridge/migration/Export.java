@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.RetryCounts;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -117,6 +118,20 @@ record Export(JsonNode file, Map<String, Topology> all) {
         }
       }
     }
+  }
+
+  /**
+   * Gives each virtual host the rule for retries of RabbitMQ 4.3.
+   *
+   * @return the names of these virtual hosts, for a text
+   */
+  List<String> countOnlyFailures() {
+    List<String> names = new ArrayList<>();
+    for (JsonNode vhost : file.path("vhosts")) {
+      ((ObjectNode) vhost).put("retry_counts", RetryCounts.FAILURES.label());
+      names.add("vhost '" + vhost.path("name").asText() + "'");
+    }
+    return names;
   }
 
   /**

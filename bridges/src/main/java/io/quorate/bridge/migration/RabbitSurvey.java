@@ -12,6 +12,7 @@ import io.quorate.raftqueue.api.admin.Migrations.Force;
 import io.quorate.raftqueue.api.admin.Migrations.Phase;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
+import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import java.io.IOException;
@@ -120,6 +121,12 @@ record RabbitSurvey(
     settings.compare(
         export, leftovers.ownPolicies(), migration.terms().isVersion4(), clients.uses());
     settings.addTo(obstacles);
+    if (RetryCounts.ofRabbitMq(overview.path("rabbitmq_version").asText())
+        == RetryCounts.FAILURES) {
+      obstacles.warn(
+          export.countOnlyFailures(),
+          "the migration sets retry-counts to 'failures'. As in RabbitMQ 4.3, basic.nack then does not count towards a delivery limit");
+    }
     return new RabbitSurvey(
         requests,
         migration,

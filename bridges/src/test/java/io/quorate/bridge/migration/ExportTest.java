@@ -82,4 +82,15 @@ class ExportTest {
         .containsExactly("quorum", "", "quorum");
     assertThat(export.file().findValuesAsText("x-queue-type")).containsExactly("classic");
   }
+
+  @Test
+  void eachVirtualHostCanGetTheRetryRuleOfRelease43() throws Exception {
+    Export export =
+        new Export(
+            Management.JSON.readTree("{\"vhosts\":[{\"name\":\"a\"},{\"name\":\"/\"}]}"), Map.of());
+
+    assertThat(export.countOnlyFailures()).containsExactly("vhost 'a'", "vhost '/'");
+    assertThat(export.file().findValuesAsText("retry_counts"))
+        .containsExactly("failures", "failures");
+  }
 }

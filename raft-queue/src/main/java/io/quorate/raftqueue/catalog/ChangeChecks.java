@@ -43,20 +43,6 @@ final class ChangeChecks {
     if (state.membership().isLevelTooLow() && !isOfNodes(change)) {
       throw RefusedException.levelTooLow();
     }
-    if (change instanceof CatalogChange.PutVhost c
-        && c.vhost().isTracing()
-        && state.membership().level() < Release.LEVEL_4) {
-      throw new RefusedException(
-          RefusedException.Reason.PRECONDITION_FAILED,
-          "tracing needs all nodes on this release: run 'quorate cluster upgrade'");
-    }
-    if (change instanceof CatalogChange.PutVhost c
-        && c.vhost().retryCounts() != RetryCounts.ALL
-        && state.membership().level() < Release.LEVEL_5) {
-      throw new RefusedException(
-          RefusedException.Reason.PRECONDITION_FAILED,
-          "retry-counts 'failures' needs all nodes on this release: run 'quorate cluster upgrade'");
-    }
     CatalogChange complete =
         state.withQueueType(change, defaultQueueType); // the log has complete declarations
     CatalogProposal.Builder proposal =
@@ -129,7 +115,20 @@ final class ChangeChecks {
   private CatalogOperation encodeSupported(CatalogChange change) {
     RequestCheck.require(change, transformationProblem);
     requireNoHiddenExchange(change);
+    if (change instanceof CatalogChange.PutVhost c) {
+      requireLevel(c.vhost().isTracing(), Release.LEVEL_4, "tracing");
+      requireLevel(
+          c.vhost().retryCounts() != RetryCounts.ALL, Release.LEVEL_5, "retry-counts 'failures'");
+    }
     return requireFit(CatalogCodec.encode(change));
+  }
+
+  private void requireLevel(boolean isUsed, int level, String feature) {
+    if (isUsed && catalog.membership().level() < level) {
+      throw new RefusedException(
+          RefusedException.Reason.PRECONDITION_FAILED,
+          feature + " needs all nodes on this release: run 'quorate cluster upgrade'");
+    }
   }
 
   /** Every release reads these changes, and the level cannot rise without them. */

@@ -61,9 +61,14 @@ final class MessageText {
    * @param redelivered what to say of the flag; of a peeked message it is that of the next delivery
    */
   private static String flags(Message message, String redelivered) {
-    return message.getDeliveryCount() > 0
-        ? "requeued " + QueueCommand.count(message.getDeliveryCount(), "time")
-        : message.getRedelivered() ? redelivered : "";
+    int requeues = message.getDeliveryCount();
+    if (requeues == 0) {
+      return message.getRedelivered() ? redelivered : "";
+    }
+    int free = message.getFreeRequeues();
+    return "requeued "
+        + QueueCommand.count(requeues, "time")
+        + (free == 0 ? "" : " (" + (requeues - free) + " counted)");
   }
 
   /**

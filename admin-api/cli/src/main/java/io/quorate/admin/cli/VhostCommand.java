@@ -34,6 +34,9 @@ final class VhostCommand extends CommandGroup {
                 "QUEUE TYPE",
                 one -> one.getDefaultQueueType().isEmpty() ? "classic" : one.getDefaultQueueType())
             .left("LIMITS", one -> UserCommand.limits(one.getLimitsMap()));
+    if (reply.getVhostsList().stream().anyMatch(one -> one.getRetryCounts().equals("failures"))) {
+      table.left("RETRY COUNTS", Vhost::getRetryCounts);
+    }
     if (reply.getVhostsList().stream().anyMatch(Vhost::hasUsedBytes)) {
       table.left("USED BYTES", one -> one.hasUsedBytes() ? Long.toString(one.getUsedBytes()) : "");
     }
@@ -74,11 +77,17 @@ final class VhostCommand extends CommandGroup {
               paramLabel = "true|false",
               description = "Whether the deletion of the virtual host is refused.")
           @Nullable Boolean isProtected,
-      @Option(names = "--plan", description = NodeCommand.PLAN) boolean plan) {
+      @Option(
+              names = "--retry-counts",
+              paramLabel = "all|failures",
+              description =
+                  "Which requeues count towards a delivery limit: all, as in RabbitMQ 4.2, or only failed deliveries, as in RabbitMQ 4.3.")
+          @Nullable String retryCounts,
+      @Mixin Deletion options) {
     PutVhostRequest.Builder request =
         PutVhostRequest.newBuilder()
             .setName(name)
-            .setPlan(plan)
+            .setPlan(options.plan)
             .putAllLimits(limits == null ? Map.of() : limits);
     if (text != null) {
       request.setDescription(text);
@@ -92,8 +101,30 @@ final class VhostCommand extends CommandGroup {
     if (queueType != null) {
       request.setDefaultQueueType(queueType);
     }
+    if (retryCounts != null) {
+      announce(request.setRetryCounts(retryCounts).build(), options);
+    }
     PutVhostResponse reply = root.call(AccessServiceGrpc.getPutVhostMethod(), request.build());
-    root.printLine(reply, "vhost " + name + " is set" + Quorate.onlyPlanned(plan));
+    root.printLine(reply, "vhost " + name + " is set" + Quorate.onlyPlanned(options.plan));
+  }
+
+  /** Says what a change of the retry rule costs, before it is made. */
+  private void announce(PutVhostRequest change, Deletion options) {
+    ListVhostsResponse known =
+        root.call(AccessServiceGrpc.getListVhostsMethod(), ListVhostsRequest.getDefaultInstance());
+    if (known.getVhostsList().stream().anyMatch(one -> one.getRetryCounts().isEmpty())) {
+      throw AdminException.failed(
+          "this node would ignore --retry-counts: expected release 0.5.0 or later");
+    }
+    String warning =
+        root.call(AccessServiceGrpc.getPutVhostMethod(), change.toBuilder().setPlan(true).build())
+            .getWarning();
+    if (!warning.isEmpty()) {
+      root.printNote(warning);
+      if (!options.plan) {
+        root.confirm(options, "remove those messages");
+      }
+    }
   }
 
   @Command(

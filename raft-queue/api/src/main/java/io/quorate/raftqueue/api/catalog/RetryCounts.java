@@ -22,6 +22,14 @@ public enum RetryCounts {
     return name().toLowerCase(Locale.ROOT);
   }
 
+  /** How a change to another rule can make messages leave; null if it cannot. */
+  public @Nullable String warningBefore(RetryCounts next, String vhost) {
+    return this == FAILURES && next == ALL
+        ? ("all earlier requeues count again in vhost '%s', so messages that are beyond the delivery limit then will leave their queues, as dead letters or for good")
+            .formatted(vhost)
+        : null;
+  }
+
   /** The rule with a label; null if there is none. */
   public static @Nullable RetryCounts find(String label) {
     return label.equals(ALL.label()) ? ALL : label.equals(FAILURES.label()) ? FAILURES : null;
