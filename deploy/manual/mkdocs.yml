@@ -102,6 +102,7 @@ nav:
   - Releases:
       - CHANGELOG.md
       - docs/upgrade-notes.md
+      - docs/upgrades/0.5.0.md
       - docs/upgrades/0.4.0.md
       - docs/upgrades/0.3.0.md
       - docs/upgrades/0.2.0.md
