@@ -342,6 +342,7 @@ class EveryCommandTest {
       case "--kind" -> "shovel";
       case "--tag" -> "monitoring";
       case "--protected" -> "false";
+      case "--retry-counts" -> "all";
       case "--steps" -> "remove body.card";
       case "--output" -> "json";
       case "SHELL" -> "bash";

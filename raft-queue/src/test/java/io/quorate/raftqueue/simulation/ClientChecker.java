@@ -97,6 +97,7 @@ final class ClientChecker {
     }
     if (message != null) {
       message.arrived = true;
+      message.timesReceived++;
     }
     if (message == null || autoAck) {
       return;

@@ -69,6 +69,7 @@ final class TrackedMessage {
   // ---- sent by leaders
 
   int timesSent;
+  int timesReceived;
   String lastSentBy = "";
   String lastSentTo = "";
 
@@ -89,6 +90,9 @@ final class TrackedMessage {
   // ---- requeued and acked by clients
 
   int requeues;
+
+  /** Of these, the ones by which a node has returned a delivery that no client has received. */
+  int unsentRequeues;
 
   /** How many changes of policies each node knew at the latest requeue. */
   final Map<SimProcess, Integer> policiesAtRequeue = new HashMap<>();
