@@ -16,8 +16,8 @@ import io.quorate.frontend.core.metrics.DropReason;
 import io.quorate.frontend.core.publishing.Publishing;
 import io.quorate.frontend.core.publishing.Transaction;
 import io.quorate.frontend.message.Amqp10Message;
-import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.message.Feedbacks;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -134,7 +134,7 @@ final class CoordinatorLink extends CommandLink {
     open.held().takeMessages();
     for (Transaction.HeldAck ack : open.held().takeAcks()) {
       // JMS tells by the failures whether a message is redelivered
-      session.acks().add(AckBatch.Kind.REQUEUE, ack.batch(), ack.position(), Broker.FAILED);
+      session.acks().add(AckBatch.Kind.REQUEUE, ack.batch(), ack.position(), Feedbacks.FAILED);
     }
     session.requestFlush();
   }

@@ -10,7 +10,7 @@ import io.quorate.frontend.core.publishing.UnackedDeliveries;
 import io.quorate.frontend.message.AddedAnnotations;
 import io.quorate.frontend.message.DeliveryTime;
 import io.quorate.message.v1.Feedback;
-import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.message.Feedbacks;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -117,7 +117,7 @@ final class DeliveryOutcomes {
     if (link.isSuspended() && session.hasTransaction()) {
       suspend(consumer);
     } else {
-      requeue(consumer, link.isEndedBySession() ? Broker.FAILED : null);
+      requeue(consumer, link.isEndedBySession() ? Feedbacks.FAILED : null);
     }
   }
 

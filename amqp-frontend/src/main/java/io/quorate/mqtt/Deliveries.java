@@ -17,10 +17,10 @@ import io.quorate.mqtt.protocol.Property;
 import io.quorate.mqtt.protocol.Publish;
 import io.quorate.mqtt.protocol.ReasonCode;
 import io.quorate.mqtt.protocol.Topics;
-import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.message.Feedbacks;
 import io.quorate.raftqueue.api.message.SharedPrefetch;
 import io.quorate.raftqueue.api.rights.AnswerPendingException;
 import java.util.ArrayDeque;
@@ -501,7 +501,7 @@ final class Deliveries {
 
   /** A consumer has ended: its messages are ready again, for the client's next connection. */
   void requeue(SessionConsumer consumer) {
-    Feedback feedback = connection.endpoint().isOpen() ? null : Broker.FAILED;
+    Feedback feedback = connection.endpoint().isOpen() ? null : Feedbacks.FAILED;
     for (Iterator<Unacked> all = unacked.values().iterator(); all.hasNext(); ) {
       Unacked delivered = all.next();
       if (delivered.consumer() == consumer) {

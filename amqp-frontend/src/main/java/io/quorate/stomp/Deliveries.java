@@ -11,8 +11,8 @@ import io.quorate.frontend.message.DeliveryCounts;
 import io.quorate.frontend.message.StompFormat;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.message.Feedbacks;
 import io.quorate.stomp.Frame.Version;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -243,7 +243,7 @@ final class Deliveries {
     boolean hasFailed = !connection.endpoint().isOpen() && !hasTimedOut;
     one.unacked.removeAll(
         (delivery, batch, position) ->
-            acks.add(Kind.REQUEUE, batch, position, hasFailed ? Broker.FAILED : null));
+            acks.add(Kind.REQUEUE, batch, position, hasFailed ? Feedbacks.FAILED : null));
     sendAcks();
     wantingCredit.remove(one);
   }

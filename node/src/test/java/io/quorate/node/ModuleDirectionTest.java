@@ -299,6 +299,8 @@ class ModuleDirectionTest {
                       "Redeclarations",
                       "SettingRules",
                       "QueueRules",
+                      // This holds back what exceeds a shared prefetch, as older leaders need it.
+                      "Consumers",
                       // This chooses a retry rule by itself only if the catalog would accept it.
                       "DefinitionsReader",
                       // These raise the level, or hold a node back until it has risen.

@@ -15,12 +15,12 @@ import io.quorate.frontend.core.metrics.DropReason;
 import io.quorate.frontend.core.publishing.Transaction;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Feedback;
-import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.message.ConsumerHandle;
 import io.quorate.raftqueue.api.message.ConsumerOptions;
+import io.quorate.raftqueue.api.message.Feedbacks;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +48,7 @@ final class Consumers {
   private boolean isReleased;
 
   /** For the messages that the channel has at its end. A timeout makes none of them a failure. */
-  private @Nullable Feedback endFeedback = Broker.FAILED;
+  private @Nullable Feedback endFeedback = Feedbacks.FAILED;
 
   Consumers(
       Connection connection,

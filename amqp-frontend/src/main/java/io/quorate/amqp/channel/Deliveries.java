@@ -18,9 +18,9 @@ import io.quorate.frontend.message.PropertyEncoder;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Feedback;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.message.Feedbacks;
 import io.quorate.raftqueue.api.message.GetResult;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
@@ -51,7 +51,7 @@ final class Deliveries {
   private final UnackedDeliveries.Receiver ackNow = receiver(Kind.ACK, null);
   private final UnackedDeliveries.Receiver rejectNow = receiver(Kind.REJECT, null);
   private final UnackedDeliveries.Receiver requeueNow = receiver(Kind.REQUEUE, null);
-  private final UnackedDeliveries.Receiver failNow = receiver(Kind.REQUEUE, Broker.FAILED);
+  private final UnackedDeliveries.Receiver failNow = receiver(Kind.REQUEUE, Feedbacks.FAILED);
   private long lastTag;
 
   Deliveries(
@@ -203,7 +203,8 @@ final class Deliveries {
    */
   void reject(long tag, boolean requeue) {
     if (requeue) {
-      answer(tag, false, transaction.isSelected() ? holder(Kind.REQUEUE, Broker.FAILED) : failNow);
+      answer(
+          tag, false, transaction.isSelected() ? holder(Kind.REQUEUE, Feedbacks.FAILED) : failNow);
     } else {
       ack(tag, false, Kind.REJECT);
     }

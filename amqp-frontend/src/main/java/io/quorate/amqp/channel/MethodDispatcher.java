@@ -51,6 +51,7 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.message.Completion;
+import io.quorate.raftqueue.api.message.Feedbacks;
 import io.quorate.raftqueue.api.message.GetResult;
 import io.quorate.raftqueue.api.stats.MessageEvent;
 import java.util.Objects;
@@ -266,7 +267,7 @@ final class MethodDispatcher {
       tap.watch().onWithheld(queue, delivery, DropReason.CONSUMER_GONE);
     } else if (delivery != null) {
       long[] positions = {delivery.getPosition()};
-      broker.giveBack(queue.ref(), late.consumer(), positions, false, Broker.UNSENT, IGNORED);
+      broker.giveBack(queue.ref(), late.consumer(), positions, false, Feedbacks.UNSENT, IGNORED);
     }
   }
 

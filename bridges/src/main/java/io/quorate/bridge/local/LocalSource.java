@@ -33,6 +33,7 @@ import io.quorate.raftqueue.api.message.ConsumerHandle;
 import io.quorate.raftqueue.api.message.ConsumerOptions;
 import io.quorate.raftqueue.api.message.DeleteCondition;
 import io.quorate.raftqueue.api.message.DeliveryListener;
+import io.quorate.raftqueue.api.message.Feedbacks;
 import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.api.stats.MessageEvent;
 import io.quorate.raftqueue.api.stats.QueueStats;
@@ -525,7 +526,7 @@ public final class LocalSource implements Source {
   @Override
   public void postpone(Parcel parcel, Duration delay) {
     onEnded(parcel);
-    Feedback feedback = Broker.FAILED.toBuilder().setDelayMs(delay.toMillis()).build();
+    Feedback feedback = Feedbacks.FAILED.toBuilder().setDelayMs(delay.toMillis()).build();
     release(
         List.of(parcel),
         (queue, consumer, positions, done) ->

@@ -6,9 +6,9 @@ import io.quorate.link.v1.FromShard;
 import io.quorate.link.v1.Reply;
 import io.quorate.link.v1.Request;
 import io.quorate.message.v1.Delivery;
-import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.message.DeliveryListener;
+import io.quorate.raftqueue.api.message.Feedbacks;
 import io.quorate.raftqueue.api.message.MessageSize;
 import java.util.List;
 
@@ -171,7 +171,7 @@ final class LeaderMessages {
       consumer.addUnacked(position);
     }
     client.giveBack(
-        consumer.queue(), consumer.id(), positions, false, Broker.UNSENT, outcome -> {});
+        consumer.queue(), consumer.id(), positions, false, Feedbacks.UNSENT, outcome -> {});
   }
 
   // ---- deliveries

@@ -15,8 +15,8 @@ import io.quorate.log.v1.Purge;
 import io.quorate.log.v1.RequestId;
 import io.quorate.log.v1.UnfinishedCancellation;
 import io.quorate.message.v1.Feedback;
-import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.cluster.Release;
+import io.quorate.raftqueue.api.message.Feedbacks;
 import io.quorate.raftqueue.api.records.RecordKind;
 import io.quorate.raftqueue.queue.Ledger.Item;
 import io.quorate.raftqueue.queue.ShardState.Outcome;
@@ -427,9 +427,9 @@ final class MessageApplier {
   void requeueHeld(Operation held, boolean isOverdue) {
     Feedback feedback = Feedback.getDefaultInstance();
     if (Holds.feedback(held).getIsUncounted()) {
-      feedback = Broker.UNSENT;
+      feedback = Feedbacks.UNSENT;
     } else if (state.level() >= Release.LEVEL_5) {
-      feedback = isOverdue ? Broker.FORGIVEN : Broker.FAILED;
+      feedback = isOverdue ? Feedbacks.FORGIVEN : Feedbacks.FAILED;
     }
     applyRequeue(
         DeliveredMessages.newBuilder()

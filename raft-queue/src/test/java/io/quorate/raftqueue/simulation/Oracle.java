@@ -8,9 +8,9 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Placement;
 import io.quorate.log.v1.Run;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.cluster.Release;
+import io.quorate.raftqueue.api.message.Feedbacks;
 import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.Holds;
 import io.quorate.raftqueue.queue.Outbox;
@@ -393,8 +393,8 @@ final class Oracle implements ApplyListener, QueueListener {
       boolean isOverdue = applied.getEndHold().getIsOverdue() && state.level() >= Release.LEVEL_5;
       // A node also returns the messages that arrive too late for a request, and no consumer has.
       boolean isUnsent =
-          applied.getRequeue().getFeedback().equals(Broker.UNSENT)
-              && message.unconfirmedRequeues.isEmpty();
+          applied.getRequeue().getFeedback().equals(Feedbacks.UNSENT)
+              && ++message.unsentRequeues <= message.timesSent - message.timesReceived;
       boolean isRight = added == (isOverdue ? 0 : 1) || (added == 0 && (!fromClient || isUnsent));
       sim.check(isRight, message.tag(), "a requeue counts %d times", added);
       message.counts.add(count);

@@ -32,6 +32,7 @@ import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.message.Completion;
+import io.quorate.raftqueue.api.message.Feedbacks;
 import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.api.message.Messages;
 import io.quorate.raftqueue.api.message.Outcome;
@@ -333,7 +334,7 @@ public final class AdminMessages implements Messages {
         : await(
             done ->
                 broker.giveBack(
-                    got.queue.ref(), got.consumer, got.positions(), false, Broker.UNSENT, done));
+                    got.queue.ref(), got.consumer, got.positions(), false, Feedbacks.UNSENT, done));
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.quorate.frontend.core.socket.EventQueue;
 import io.quorate.message.v1.Feedback;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.message.Completion;
+import io.quorate.raftqueue.api.message.Feedbacks;
 import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.api.stats.MessageEvent;
 import java.util.ArrayList;
@@ -84,7 +85,7 @@ public final class AckSender {
    * delivery limit.
    */
   public void addUnsent(AckBatch batch, long position) {
-    add(AckBatch.Kind.REQUEUE, batch, position, Broker.UNSENT);
+    add(AckBatch.Kind.REQUEUE, batch, position, Feedbacks.UNSENT);
   }
 
   /**
@@ -174,12 +175,12 @@ public final class AckSender {
 
   /**
    * The node ends these deliveries, so they are no attempts of their client. A leader of release
-   * 0.4.0 takes the result for {@link Broker#UNSENT}, and does not count them either.
+   * 0.4.0 takes the result for {@link Feedbacks#UNSENT}, and does not count them either.
    */
   private static Feedback byNode(@Nullable Feedback said) {
     Feedback.Builder marked = said == null ? Feedback.newBuilder() : said.toBuilder();
     if (!marked.getIsUncounted()) {
-      marked.clearFailed().mergeFrom(Broker.FORGIVEN);
+      marked.clearFailed().mergeFrom(Feedbacks.FORGIVEN);
     }
     return marked.setIsByNode(true).build();
   }

@@ -185,20 +185,6 @@ public interface Broker {
   /** Makes delivered messages ready again, at their positions, with a higher delivery count. */
   void requeue(QueueRef queue, long consumer, long[] positions, Completion completion);
 
-  /**
-   * Of a delivery that has failed. A plain {@link #reject} says that too, a {@link #requeue} not.
-   */
-  Feedback FAILED = Feedback.newBuilder().setFailed(true).build();
-
-  /** Of a message that no client has got. Its requeue does not count against a delivery limit. */
-  Feedback UNSENT = Feedback.newBuilder().setIsUncounted(true).build();
-
-  /**
-   * Of a delivery that has ended with its consumer's node. The client may have seen the message,
-   * but its requeue neither counts against a delivery limit nor begins a pause.
-   */
-  Feedback FORGIVEN = UNSENT.toBuilder().setIsInterrupted(true).build();
-
   /** As {@link #reject} or {@link #requeue}. A broker may keep the feedback with the messages. */
   default void giveBack(
       QueueRef queue,

@@ -3,8 +3,8 @@ package io.quorate.raftqueue.queue.leader.fifo;
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Operation;
 import io.quorate.message.v1.Feedback;
-import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.QueueRole.Rule;
+import io.quorate.raftqueue.api.message.Feedbacks;
 import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.queue.Holds;
 import io.quorate.raftqueue.queue.QueueState;
@@ -104,7 +104,10 @@ final class FifoReleases implements QueueLeader.Releases {
   }
 
   static DeliveredMessages.Builder uncounted(DeliveredMessages messages, List<Long> valid) {
-    return messages.toBuilder().clearPositions().addAllPositions(valid).setFeedback(Broker.UNSENT);
+    return messages.toBuilder()
+        .clearPositions()
+        .addAllPositions(valid)
+        .setFeedback(Feedbacks.UNSENT);
   }
 
   /** A bridge's delivery counts only if the bridge reports a failure. */
@@ -152,7 +155,7 @@ final class FifoReleases implements QueueLeader.Releases {
 
   /** The leader itself requeues messages. It changes the list. */
   void requeue(List<Long> positions) {
-    requeue(positions, Broker.FAILED);
+    requeue(positions, Feedbacks.FAILED);
   }
 
   /** Their consumers have kept these messages for too long, which is a requeue and no failure. */
@@ -170,14 +173,15 @@ final class FifoReleases implements QueueLeader.Releases {
    * counts.
    */
   private Feedback ofLostNode() {
-    return queue.role().has(Rule.FORGIVES_LOST_NODE) ? Broker.FORGIVEN : Broker.FAILED;
+    return queue.role().has(Rule.FORGIVES_LOST_NODE) ? Feedbacks.FORGIVEN : Feedbacks.FAILED;
   }
 
   private void requeue(List<Long> positions, Feedback ofClient) {
     positions.removeIf(position -> !queue.states.unacked().beginRequeue(position));
     Map<Boolean, List<Long>> byBridge =
         positions.stream().collect(Collectors.partitioningBy(this::isWithBridge));
-    byBridge.forEach((isBridge, some) -> proposeRequeue(some, isBridge ? Broker.UNSENT : ofClient));
+    byBridge.forEach(
+        (isBridge, some) -> proposeRequeue(some, isBridge ? Feedbacks.UNSENT : ofClient));
   }
 
   private void proposeRequeue(List<Long> positions, Feedback feedback) {

@@ -8,7 +8,7 @@ import io.quorate.log.v1.LetterRoute;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Purge;
 import io.quorate.log.v1.TrashLabel;
-import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.message.Feedbacks;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.leader.consumers.FrontendSession;
@@ -110,7 +110,7 @@ public final class Removals {
     }
     queue.states.unacked().onBecomingLetters(positions);
     DeliveredMessages messages = ack.getAck();
-    drop.setFeedback(messages.hasFeedback() ? messages.getFeedback() : Broker.FAILED);
+    drop.setFeedback(messages.hasFeedback() ? messages.getFeedback() : Feedbacks.FAILED);
     return ack.toBuilder().setDrop(drop).build();
   }
 
@@ -133,7 +133,7 @@ public final class Removals {
     boolean isUncounted = queue.releases().isUncounted(ack.getAck(), positions);
     if (keeping != null) {
       return ack.toBuilder()
-          .setDrop(isUncounted ? keeping.setFeedback(Broker.UNSENT) : keeping)
+          .setDrop(isUncounted ? keeping.setFeedback(Feedbacks.UNSENT) : keeping)
           .build();
     }
     return isUncounted
