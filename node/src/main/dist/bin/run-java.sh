@@ -83,8 +83,8 @@ build_key() {
   } | cksum | tr -s ' \t' - | cut -d - -f 1
 }
 
-# Always in the same order, which the JVM's own expansion of lib/* does not promise and a cache needs. raft-queue-raft replaces a class of Ratis's
-# and comes first.
+# Always in the same order, which the JVM's own expansion of lib/* does not promise and a cache needs. raft-queue-raft replaces two classes of Ratis's
+# and must come first.
 class_path() {
   (
     LC_ALL=C

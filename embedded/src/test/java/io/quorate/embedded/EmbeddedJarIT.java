@@ -75,8 +75,7 @@ class EmbeddedJarIT {
               "\"name\":\"orders\"",
               "# TYPE quorate_",
               "command line: 0",
-              "own handler: expected")
-          .doesNotContain("slow Raft log");
+              "own handler: expected");
     } finally {
       application.destroyForcibly().waitFor();
     }

@@ -34,6 +34,7 @@ import io.quorate.node.metrics.QueueMetrics;
 import io.quorate.node.metrics.RabbitMqMetrics;
 import io.quorate.node.metrics.ShardMetrics;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.cluster.ClassPathException;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.cluster.ReleaseException;
 import io.quorate.raftqueue.api.failure.CatalogDiffersException;
@@ -166,6 +167,8 @@ final class NodeAssembly implements AutoCloseable {
       return node;
     } catch (ReleaseException e) {
       throw new StartException(ExitCode.RELEASE, String.valueOf(e.getMessage()));
+    } catch (ClassPathException e) {
+      throw new StartException(ExitCode.CONFIGURATION, String.valueOf(e.getMessage()));
     } catch (IOException e) {
       throw StartFailures.explain(e, node.settings.get(NodeSettings.DATA_DIR));
     } finally {

@@ -15,6 +15,7 @@ import io.quorate.node.lifecycle.DataDirectory;
 import io.quorate.node.lifecycle.ExitCode;
 import io.quorate.raftqueue.api.system.FreePort;
 import java.io.BufferedReader;
+import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.RandomAccessFile;
@@ -23,6 +24,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
+import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -140,6 +142,25 @@ class NodeProcessTest {
     assertThat(Files.readAllLines(classes))
         .anyMatch(line -> line.contains("FrontendServer"))
         .noneMatch(line -> line.contains("io.opentelemetry."));
+  }
+
+  @Test
+  void aClassPathWithRatisFirstStopsTheStart() throws Exception {
+    URL ratis =
+        Class.forName("org.apache.ratis.server.impl.ServerImplUtils")
+            .getProtectionDomain()
+            .getCodeSource()
+            .getLocation();
+    Process node =
+        start(
+            List.of(),
+            Path.of(ratis.toURI()) + File.pathSeparator + System.getProperty("java.class.path"),
+            List.of("--data-dir", directory.toString(), "--raft-port", freePort()));
+
+    assertThat(rest(node.inputReader()))
+        .contains("the class path has the wrong order", "Ratis's own SegmentedRaftLogOutputStream")
+        .doesNotContain("\tat ");
+    assertThat(exitCode(node)).isEqualTo(ExitCode.CONFIGURATION.number());
   }
 
   @Test
@@ -478,6 +499,11 @@ class NodeProcessTest {
   }
 
   private Process start(List<String> wrapper, String... arguments) throws IOException {
+    return start(wrapper, System.getProperty("java.class.path"), List.of(arguments));
+  }
+
+  private Process start(List<String> wrapper, String classPath, List<String> arguments)
+      throws IOException {
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -485,7 +511,7 @@ class NodeProcessTest {
                 "-Xmx256m",
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
-                System.getProperty("java.class.path"),
+                classPath,
                 QuorateNode.class.getName()));
     for (String port : List.of("--amqp-port", "--admin-port", "--api-port", "--http-port")) {
       command.addAll(List.of(port, "0"));
@@ -496,7 +522,7 @@ class NodeProcessTest {
           List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"));
     }
     command.addAll(0, wrapper);
-    command.addAll(List.of(arguments));
+    command.addAll(arguments);
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     processes.add(process);
     return process;

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.raft.ratis;
 
+import io.quorate.raftqueue.api.cluster.ClassPathException;
 import java.net.URL;
 import java.security.CodeSource;
 import java.util.List;
@@ -7,13 +8,9 @@ import java.util.Optional;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 import org.apache.ratis.util.ExitUtils;
 import org.apache.ratis.util.PureJavaCrc32C;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Prepares what Ratis shares with the whole JVM, which may be that of an application's test. */
 final class RatisLibrary {
-
-  private static final Logger LOG = LoggerFactory.getLogger(RatisLibrary.class);
 
   /** The classes of Ratis that this module replaces; see decisions 0024 and 0037. */
   private static final List<Class<?>> REPLACED =
@@ -21,14 +18,16 @@ final class RatisLibrary {
 
   private RatisLibrary() {}
 
+  /**
+   * @throws ClassPathException if Ratis's own classes hide those that replace them
+   */
   static synchronized void prepare() {
     List<String> originals = findOriginals();
     if (!originals.isEmpty()) {
-      // The originals write the same format, so the node can run.
-      LOG.warn(
-          "slow Raft log: expected raft-queue-raft before Ratis's jars in the class path, got"
-              + " Ratis's own {}",
-          String.join(" and ", originals));
+      throw new ClassPathException(
+          "the class path has the wrong order, so a lost write to the Raft log could go unnoticed:"
+              + " expected raft-queue-raft before the jars of Ratis, got Ratis's own "
+              + String.join(" and ", originals));
     }
     // By default Ratis exits the process when the port is in use. The first use of ExitUtils also
     // replaces the JVM's handler of uncaught exceptions.
@@ -38,7 +37,7 @@ final class RatisLibrary {
   }
 
   /** The names of the replaced classes that the JVM has loaded from Ratis all the same. */
-  static List<String> findOriginals() {
+  private static List<String> findOriginals() {
     return REPLACED.stream()
         .filter(type -> !jarOf(type).equals(jarOf(RatisLibrary.class)))
         .map(Class::getSimpleName)

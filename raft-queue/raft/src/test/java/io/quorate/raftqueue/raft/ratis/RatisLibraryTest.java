@@ -1,8 +1,9 @@
 package io.quorate.raftqueue.raft.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.InstanceOfAssertFactories.LIST;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.raftqueue.api.cluster.ClassPathException;
 import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Method;
@@ -21,19 +22,18 @@ import org.slf4j.Logger;
 class RatisLibraryTest {
 
   @Test
-  void findsEveryReplacedClassThatComesFromRatis() throws Exception {
-    assertThat(RatisLibrary.findOriginals()).isEmpty();
-
-    assertThat(callWithRatisFirst("findOriginals"))
-        .asInstanceOf(LIST)
-        .containsExactlyInAnyOrderElementsOf(replacedClasses());
+  void refusesEveryReplacedClassThatComesFromRatis() throws Exception {
+    assertThatThrownBy(() -> prepareWithFirst(ExitUtils.class, ServerImplUtils.class))
+        .cause()
+        .hasMessageContaining("expected raft-queue-raft before the jars of Ratis")
+        .hasMessageContainingAll(replacedClasses().toArray(String[]::new));
   }
 
   @Test
   void keepsTheHandlerOfUncaughtExceptions() throws Exception {
     Thread.UncaughtExceptionHandler before = Thread.getDefaultUncaughtExceptionHandler();
 
-    callWithRatisFirst("prepare");
+    prepareWithFirst(RatisLibrary.class);
 
     assertThat(Thread.getDefaultUncaughtExceptionHandler()).isSameAs(before);
   }
@@ -58,21 +58,24 @@ class RatisLibraryTest {
         .anyMatch(url -> url.getPath().matches(".*/ratis-[^/]*\\.jar!.*"));
   }
 
-  /** A new class loader initializes the classes of Ratis again. */
-  private static Object callWithRatisFirst(String name) throws Exception {
-    URL[] jars =
+  /** Puts the jars of some classes first. A new class loader initializes Ratis's classes again. */
+  private static void prepareWithFirst(Class<?>... first) throws Exception {
+    Stream<Class<?>> all =
         Stream.of(
-                ExitUtils.class,
-                ServerImplUtils.class,
-                ByteString.class,
-                Logger.class,
-                RatisLibrary.class)
+            RatisLibrary.class,
+            ClassPathException.class,
+            ExitUtils.class,
+            ServerImplUtils.class,
+            ByteString.class,
+            Logger.class);
+    URL[] jars =
+        Stream.concat(Stream.of(first), all)
             .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
             .toArray(URL[]::new);
     try (URLClassLoader loader = new URLClassLoader(jars, ClassLoader.getPlatformClassLoader())) {
-      Method method = loader.loadClass(RatisLibrary.class.getName()).getDeclaredMethod(name);
+      Method method = loader.loadClass(RatisLibrary.class.getName()).getDeclaredMethod("prepare");
       method.setAccessible(true);
-      return method.invoke(null);
+      method.invoke(null);
     }
   }
 }
