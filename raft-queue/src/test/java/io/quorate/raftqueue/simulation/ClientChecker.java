@@ -242,10 +242,10 @@ final class ClientChecker {
       sim.check(
           message.removed
               || sim.isDeleted(queue)
-              || message.isKeptByClosedQueue
               || lostBefore
               || message.contested
-              || ended.contains(receiver),
+              || ended.contains(receiver)
+              || message.takeIgnoredAck(),
           message.tag(),
           "its ack is confirmed, but it is still in the queue; acked by %s",
           receiver);

@@ -150,7 +150,9 @@ final class Oracle implements ApplyListener, QueueListener {
       if (message != null && !message.removed && !message.deadLettered) {
         sim.log(message.tag(), "its queue is closed, and makes no letter (%s)", drop.getReason());
         sim.note(Situation.CLOSED_QUEUE_KEEPS_MESSAGE_INSTEAD_OF_LETTER);
-        message.isKeptByClosedQueue = true;
+        if (drop.getReason() == Drop.Reason.ACKED || drop.getReason() == Drop.Reason.REJECTED) {
+          message.acksIgnoredByClosedQueue++;
+        }
       }
     }
   }

@@ -25,8 +25,8 @@ final class TrackedMessage {
   /** Whether it is on that way because it was acked. */
   boolean isHistory;
 
-  /** Whether it was to become a letter after its queue had closed, and so stays for the trash. */
-  boolean isKeptByClosedQueue;
+  /** Its acks and rejections that a closed queue has ignored. Each excuses one confirm. */
+  int acksIgnoredByClosedQueue;
 
   /** Whether a transaction has acked it. */
   boolean committed;
@@ -142,6 +142,15 @@ final class TrackedMessage {
   /** Whether another client waits for the confirm of an ack. */
   boolean isAckedByAnother(Object receiver) {
     return unconfirmedAcks.keySet().stream().anyMatch(other -> other != receiver);
+  }
+
+  /** Whether a closed queue has ignored an ack that has not yet excused a confirm. */
+  boolean takeIgnoredAck() {
+    if (acksIgnoredByClosedQueue == 0) {
+      return false;
+    }
+    acksIgnoredByClosedQueue--;
+    return true;
   }
 
   /** The first unconfirmed ack of a client is confirmed; returns the moves when it was sent. */
