@@ -14,7 +14,6 @@ import io.quorate.raftqueue.catalog.PolicyIndex.Match;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,26 +30,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class Policies {
 
-  /** A name or a prefix among the policies, or among the operator policies, of a virtual host. */
-  record Key(String vhost, boolean operator, String text) {
-    static final Comparator<Key> ORDER =
-        Comparator.comparing(Key::vhost).thenComparing(Key::operator).thenComparing(Key::text);
-
-    static Key of(PolicyDefinition policy) {
-      return new Key(policy.vhost(), policy.operator(), policy.name());
-    }
-  }
-
-  /**
-   * @param number rises with each policy that is set. Of those with the same priority and name, the
-   *     one that was set last is listed last, also in snapshots, which replicas compare
-   */
-  record Policy(PolicyDefinition definition, PolicyPattern pattern, long number) {
-    static final Comparator<Policy> ORDER =
-        Comparator.comparing(Policy::definition, PolicyDefinition.ORDER)
-            .thenComparingLong(Policy::number);
-  }
-
   /** Many virtual hosts have the same pattern, and its program can be large. */
   private record SharedPattern(PolicyPattern pattern, int users) {}
 
@@ -64,7 +43,7 @@ final class Policies {
 
   static final Policies NONE = of(List.of());
 
-  private final SortedTree<Key, Policy> byName;
+  private final SortedTree<PolicyKey, Policy> byName;
   private final SortedTree<Policy, Policy> inOrder;
   private final PolicyIndex index;
   private final SortedTree<String, SharedPattern> patterns;
@@ -75,7 +54,7 @@ final class Policies {
   private final SortedTree<String, RetryCounts> retryCounts;
 
   private Policies(
-      SortedTree<Key, Policy> byName,
+      SortedTree<PolicyKey, Policy> byName,
       SortedTree<Policy, Policy> inOrder,
       PolicyIndex index,
       SortedTree<String, SharedPattern> patterns,
@@ -95,7 +74,7 @@ final class Policies {
   static Policies of(List<PolicyDefinition> definitions) {
     Policies policies =
         new Policies(
-            new SortedTree<>(Key.ORDER),
+            new SortedTree<>(PolicyKey.ORDER),
             new SortedTree<>(Policy.ORDER),
             PolicyIndex.EMPTY,
             new SortedTree<>(String::compareTo),
@@ -116,7 +95,7 @@ final class Policies {
   }
 
   @Nullable PolicyDefinition named(String vhost, String name, boolean operator) {
-    return definitionOf(byName.get(new Key(vhost, operator, name)));
+    return definitionOf(byName.get(new PolicyKey(vhost, operator, name)));
   }
 
   static @Nullable PolicyDefinition definitionOf(@Nullable Policy policy) {
@@ -146,7 +125,7 @@ final class Policies {
 
   /** Returns this object if there is no such policy. */
   Policies without(String vhost, String name, boolean operator) {
-    Policy policy = byName.get(new Key(vhost, operator, name));
+    Policy policy = byName.get(new PolicyKey(vhost, operator, name));
     return policy == null ? this : change(policy, false);
   }
 
@@ -172,7 +151,7 @@ final class Policies {
   List<PolicyDefinition> ofVhost(String vhost) {
     List<Policy> own = new ArrayList<>();
     byName.visit(
-        new Key(vhost, false, ""),
+        new PolicyKey(vhost, false, ""),
         policy -> policy.definition().vhost().equals(vhost) && own.add(policy));
     return own.stream().sorted(Policy.ORDER).map(Policy::definition).toList();
   }
@@ -189,7 +168,7 @@ final class Policies {
     SharedPattern shared = patterns.get(definition.pattern());
     int users = (shared == null ? 0 : shared.users()) + step;
     return new Policies(
-        byName.with(Key.of(definition), isAdded ? policy : null),
+        byName.with(PolicyKey.of(definition), isAdded ? policy : null),
         inOrder.with(policy, isAdded ? policy : null),
         isAdded ? index.with(policy) : index.without(policy),
         patterns.with(
@@ -273,8 +252,8 @@ final class Policies {
 
   /** How many patterns a name is searched with at most. */
   int candidates(String vhost, String name) {
-    return index.candidates(new Key(vhost, false, name))
-        + index.candidates(new Key(vhost, true, name));
+    return index.candidates(new PolicyKey(vhost, false, name))
+        + index.candidates(new PolicyKey(vhost, true, name));
   }
 
   private List<Match> matches(QueueDefinition queue, boolean operator, int max) {
@@ -284,14 +263,14 @@ final class Policies {
     QueueType type = QueueType.of(queue.arguments());
     List<String> targets = List.of("all", "queues", type.policyTarget());
     return index.matches(
-        new Key(queue.vhost(), operator, queue.declaredName()),
+        new PolicyKey(queue.vhost(), operator, queue.declaredName()),
         policy -> targets.contains(policy.appliesTo()) && policy.fits(type),
         max);
   }
 
   private List<Match> matches(ExchangeDefinition exchange, int max) {
     return index.matches(
-        new Key(exchange.vhost(), false, exchange.name()), Policies::isForExchanges, max);
+        new PolicyKey(exchange.vhost(), false, exchange.name()), Policies::isForExchanges, max);
   }
 
   private static boolean isForExchanges(PolicyDefinition policy) {

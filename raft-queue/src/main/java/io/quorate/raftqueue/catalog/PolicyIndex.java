@@ -2,8 +2,6 @@ package io.quorate.raftqueue.catalog;
 
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.pattern.BoundedPattern.Result;
-import io.quorate.raftqueue.catalog.Policies.Key;
-import io.quorate.raftqueue.catalog.Policies.Policy;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -20,13 +18,13 @@ final class PolicyIndex {
   record Match(PolicyDefinition policy, boolean isFound) {}
 
   /** The policies of one prefix, which is the text of the key. */
-  private record Group(Key key, SortedTree<PolicyDefinition, Policy> policies) {}
+  private record Group(PolicyKey key, SortedTree<PolicyDefinition, Policy> policies) {}
 
-  static final PolicyIndex EMPTY = new PolicyIndex(new SortedTree<>(Key.ORDER));
+  static final PolicyIndex EMPTY = new PolicyIndex(new SortedTree<>(PolicyKey.ORDER));
 
-  private final SortedTree<Key, Group> groups;
+  private final SortedTree<PolicyKey, Group> groups;
 
-  private PolicyIndex(SortedTree<Key, Group> groups) {
+  private PolicyIndex(SortedTree<PolicyKey, Group> groups) {
     this.groups = groups;
   }
 
@@ -40,7 +38,8 @@ final class PolicyIndex {
 
   private PolicyIndex with(Policy place, @Nullable Policy value) {
     PolicyDefinition definition = place.definition();
-    Key key = new Key(definition.vhost(), definition.operator(), place.pattern().prefix);
+    PolicyKey key =
+        new PolicyKey(definition.vhost(), definition.operator(), place.pattern().prefix);
     Group group = groups.get(key);
     SortedTree<PolicyDefinition, Policy> before =
         group == null ? new SortedTree<>(PolicyDefinition.ORDER) : group.policies();
@@ -49,7 +48,7 @@ final class PolicyIndex {
   }
 
   /** The first matches of a name, at most {@code max}, in the order in which they are tried. */
-  List<Match> matches(Key name, Predicate<PolicyDefinition> canApply, int max) {
+  List<Match> matches(PolicyKey name, Predicate<PolicyDefinition> canApply, int max) {
     List<Match> matches = new ArrayList<>();
     for (Group group : groupsOf(name)) {
       int enough = matches.size() + max;
@@ -72,17 +71,18 @@ final class PolicyIndex {
   }
 
   /** How many patterns {@link #matches} searches at most. */
-  int candidates(Key name) {
+  int candidates(PolicyKey name) {
     return groupsOf(name).stream().mapToInt(group -> group.policies().size()).sum();
   }
 
   /** The groups with whose prefix a name begins. */
-  private List<Group> groupsOf(Key name) {
+  private List<Group> groupsOf(PolicyKey name) {
     List<Group> found = new ArrayList<>();
     String text = name.text();
     int length = text.length();
     while (length >= 0) {
-      Group group = groups.floor(new Key(name.vhost(), name.operator(), text.substring(0, length)));
+      Group group =
+          groups.floor(new PolicyKey(name.vhost(), name.operator(), text.substring(0, length)));
       if (group == null
           || group.key().operator() != name.operator()
           || !group.key().vhost().equals(name.vhost())) {
