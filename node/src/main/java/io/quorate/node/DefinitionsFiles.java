@@ -3,6 +3,7 @@ package io.quorate.node;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.admin.definitions.Definitions;
+import io.quorate.admin.definitions.DefinitionsText;
 import io.quorate.admin.definitions.ImportReport;
 import io.quorate.node.lifecycle.ExitCode;
 import io.quorate.node.lifecycle.StartException;
@@ -98,7 +99,9 @@ final class DefinitionsFiles {
 
   private static String read(Path file) {
     try {
-      return TextFile.read(file);
+      return DefinitionsText.decode(TextFile.readBytes(file));
+    } catch (RefusedException e) {
+      throw invalid(file, String.valueOf(e.getMessage()));
     } catch (TextFile.UnreadableException e) {
       throw new CompletionException(
           new StartException(ExitCode.CONFIGURATION, "definitions.file " + e.getMessage()));

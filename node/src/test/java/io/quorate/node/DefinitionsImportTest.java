@@ -140,7 +140,9 @@ class DefinitionsImportTest {
             windows.getBytes(UTF_8),
             windows.getBytes(UTF_16LE),
             windows.getBytes(UTF_16BE),
-            plain.getBytes(UTF_16LE))) {
+            plain.getBytes(UTF_16LE),
+            windows.getBytes("UTF-32LE"),
+            plain.getBytes("UTF-32BE"))) {
       assertThat(submit(entrance, saved)).isEmpty();
       assertThat(api.succeed("GET", "queues/shop?columns=name", ""))
           .isEqualTo("[{\"name\":\"Aufträge\"}]");

@@ -56,12 +56,15 @@ class HttpRequestsTest {
             "multipart/form-data",
             "text/plain; charset=unheard-of",
             "text/plain; charset=ISO-8859-1")) {
-      byte[] body = message.getBytes(type.contains("ISO") ? ISO_8859_1 : UTF_8);
+      byte[] body = message.getBytes(UTF_8);
       assertThat(api.send("POST", publish, type, body).body()).isEqualTo("{\"routed\":true}");
       assertThat(api.succeed("POST", "queues/%2F/typed/get", "{'ackmode': 'ack_requeue_false'}"))
           .contains(payload);
     }
-    assertThat(api.send("POST", publish, "text/plain", message.getBytes(ISO_8859_1)).body())
+    assertThat(
+            api.send(
+                    "POST", publish, "text/plain; charset=ISO-8859-1", message.getBytes(ISO_8859_1))
+                .body())
         .contains("the text is not UTF-8");
   }
 

@@ -6,7 +6,7 @@ import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.rights.Permissions;
-import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -96,11 +96,13 @@ class AccessCommandsTest {
   @Test
   void aPasswordFileIsReadAsWindowsSavesIt() throws Exception {
     Path file = directory.resolve("password");
-    for (String charset : List.of("UTF-8", "UTF-16LE")) {
-      Files.write(file, "\uFEFFapple tree\r\n".getBytes(Charset.forName(charset)));
-      done("user", "add", charset, "--password-file", file.toString());
-      assertThat(cluster.state.users.get(charset).password().matches("apple tree")).isTrue();
-    }
+    String saved = "\uFEFFapple tree\r\n";
+    Files.writeString(file, saved);
+    done("user", "add", "alice", "--password-file", file.toString());
+    assertThat(cluster.state.users.get("alice").password().matches("apple tree")).isTrue();
+    Files.writeString(file, saved, StandardCharsets.UTF_16LE);
+    assertThat(cluster.quorate("user", "add", "bob", "--password-file", file.toString()).err())
+        .contains(file + ", line 1: the text is not UTF-8");
     Files.writeString(file, "\napple tree\n");
     assertThat(cluster.quorate("user", "add", "bob", "--password-file", file.toString()).err())
         .contains(file + ", line 1: expected the password, got nothing");

@@ -1,15 +1,12 @@
 package io.quorate.admin.http;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.admin.definitions.DefinitionsText;
 import io.vertx.core.buffer.Buffer;
-import java.nio.charset.Charset;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The text of a request. It is JSON whatever its content type says: {@code curl -d} calls every
@@ -20,6 +17,8 @@ final class Bodies {
   private static final Pattern FILE_FIELD =
       Pattern.compile("(?im)^content-disposition:.*;\\s*name=\"?file\"?\\s*(;|$)");
 
+  private static final Pattern BOUNDARY = Pattern.compile("(?i);\\s*boundary=(\"[^\"]*|[^;\\s]*)");
+
   private Bodies() {}
 
   /** Throws if the bytes are no text: a replaced byte would change a name or a password. */
@@ -28,32 +27,16 @@ final class Bodies {
       return "";
     }
     byte[] body = received.getBytes();
-    if (isFile && type.toLowerCase(Locale.ROOT).startsWith("multipart/")) {
-      return DefinitionsText.decode(fileOfForm(body, parameter(type, "boundary")));
-    }
-    Charset named = charset(parameter(type, "charset"));
-    return named.equals(UTF_8) ? DefinitionsText.decode(body) : new String(body, named);
-  }
-
-  private static @Nullable String parameter(String type, String name) {
-    Matcher found =
-        Pattern.compile("(?i);\\s*" + name + "=(?:\"([^\"]*)|([^;\\s]*))").matcher(type);
-    return !found.find() ? null : found.group(1) != null ? found.group(1) : found.group(2);
-  }
-
-  private static Charset charset(@Nullable String name) {
-    try {
-      return name == null ? UTF_8 : Charset.forName(name);
-    } catch (IllegalArgumentException e) {
-      return UTF_8; // RabbitMQ does not read the name at all
-    }
+    boolean isForm = isFile && type.toLowerCase(Locale.ROOT).startsWith("multipart/");
+    return DefinitionsText.decode(isForm ? fileOfForm(body, type) : body);
   }
 
   /** The field {@code file} of a form (RFC 7578), as bytes: the file has its own encoding. */
-  private static byte[] fileOfForm(byte[] body, @Nullable String boundary) {
+  private static byte[] fileOfForm(byte[] body, String type) {
     String form = "\r\n" + new String(body, ISO_8859_1);
-    String delimiter = "\r\n--" + boundary;
-    int start = boundary == null ? -1 : form.indexOf(delimiter);
+    Matcher boundary = BOUNDARY.matcher(type);
+    String delimiter = boundary.find() ? "\r\n--" + boundary.group(1).replace("\"", "") : "";
+    int start = delimiter.isEmpty() ? -1 : form.indexOf(delimiter);
     while (start >= 0) {
       int end = form.indexOf(delimiter, start + delimiter.length());
       int headersEnd = form.indexOf("\r\n\r\n", start);

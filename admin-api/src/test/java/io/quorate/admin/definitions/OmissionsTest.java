@@ -237,6 +237,8 @@ class OmissionsTest {
         .isEqualTo("{ä}");
     assertThatThrownBy(() -> DefinitionsText.decode("{ä}".getBytes(StandardCharsets.ISO_8859_1)))
         .hasMessageStartingWith("line 1: the text is not UTF-8");
+    assertThatThrownBy(() -> DefinitionsText.decode(new byte[] {0, '{', (byte) 0xDC, 0, 0, '}'}))
+        .hasMessageStartingWith("line 1: the text is not UTF-16BE");
     assertThatThrownBy(() -> read("'queues': [{'vhost': '/', 'name': 'q'},]", false))
         .hasMessageContaining("line 1, column")
         .hasMessageContaining("a comma before a closing bracket")

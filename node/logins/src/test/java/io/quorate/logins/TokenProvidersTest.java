@@ -1,6 +1,5 @@
 package io.quorate.logins;
 
-import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -270,9 +269,8 @@ class TokenProvidersTest {
     Path pem = directory.resolve("signing-key.pem");
     Files.writeString(
         pem,
-        "-----BEGIN PUBLIC KEY-----\r\n%s\r\n-----END PUBLIC KEY-----"
-            .formatted(Base64.getMimeEncoder().encodeToString(key.getPublicKey().getEncoded())),
-        UTF_16);
+        "\uFEFF-----BEGIN PUBLIC KEY-----\r\n%s\r\n-----END PUBLIC KEY-----"
+            .formatted(Base64.getMimeEncoder().encodeToString(key.getPublicKey().getEncoded())));
     Tokens tokens =
         tokens("verify-issuer=false", "signing-keys=one=" + pem, "scope-claim=scope,extra");
     String claims =

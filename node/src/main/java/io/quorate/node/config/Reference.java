@@ -49,7 +49,7 @@ public final class Reference {
 
         1. the defaults below;
         2. the file of `--config` or `QUORATE_CONFIG` (by default `conf/quorate.conf`; for the systemd service `/etc/quorate/quorate.conf`), with lines of
-           `name = value`. A `#` after a space begins a comment, unless the value is in quotes;
+           `name = value`. A `#` after a space begins a comment, unless the value is in quotes. The file must be UTF-8;
         3. environment variables: `QUORATE_` and the name in capitals, with `_` for `.` and `-`: `QUORATE_AMQP_PORT=5672`;
         4. flags: `--amqp-port 5672`, or `--set amqp.port=5672`.
 

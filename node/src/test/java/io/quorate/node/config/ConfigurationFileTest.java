@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.raftqueue.settings.Setting;
-import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,19 +14,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Files as people type and save them. */
 class ConfigurationFileTest {
 
   @TempDir Path directory;
 
-  @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-  void skipsAByteOrderMarkAndTakesAllLineEnds(String charset) throws Exception {
+  @Test
+  void skipsAByteOrderMarkAndTakesAllLineEnds() throws Exception {
     Path file = directory.resolve("quorate.conf");
     String text = "\uFEFFcluster.name = shop\r\ndefault.user = Jürgen\ramqp.port = 1\n";
-    Files.write(file, text.getBytes(Charset.forName(charset)));
+    Files.writeString(file, text);
     Configuration configuration = Configuration.load(file, Map.of(), Map.of());
     assertThat(configuration.get(NodeSettings.CLUSTER_NAME)).isEqualTo("shop");
     assertThat(configuration.get(NodeSettings.DEFAULT_USER)).isEqualTo("Jürgen");

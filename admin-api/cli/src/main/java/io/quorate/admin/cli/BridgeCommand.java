@@ -15,6 +15,7 @@ import io.quorate.admin.v1.SetParameterRequest;
 import io.quorate.admin.v1.SetParameterResponse;
 import io.quorate.raftqueue.api.system.TextFile;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -184,7 +185,7 @@ final class BridgeCommand extends CommandGroup {
   private static String read(String file) {
     try {
       return file.equals("-")
-          ? TextFile.decode(System.in.readAllBytes())
+          ? TextFile.decode(System.in.readAllBytes(), StandardCharsets.UTF_8)
           : TextFile.read(Path.of(file));
     } catch (IOException e) {
       throw AdminException.failed("cannot read the settings: " + e.getMessage());

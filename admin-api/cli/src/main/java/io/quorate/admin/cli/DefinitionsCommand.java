@@ -115,7 +115,7 @@ final class DefinitionsCommand extends CommandGroup {
           boolean skipRefused) {
     ByteString content;
     try {
-      content = ByteString.copyFromUtf8(TextFile.read(file));
+      content = ByteString.copyFrom(TextFile.readBytes(file));
     } catch (TextFile.UnreadableException e) {
       throw AdminException.failed("cannot read the definitions: " + e.getMessage());
     }

@@ -1,7 +1,5 @@
 package io.quorate.raftqueue.api.system;
 
-import static java.nio.charset.StandardCharsets.UTF_16BE;
-import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
@@ -17,8 +15,8 @@ import java.nio.file.Path;
 import java.util.regex.Pattern;
 
 /**
- * Reads text as editors and shells save it: UTF-8, UTF-16 or UTF-32, with or without a byte order
- * mark. Other encodings are refused, because a guess would silently change names and passwords.
+ * Reads UTF-8, with or without a byte order mark. Other encodings are refused, because a guess
+ * would silently change names and passwords.
  */
 public final class TextFile {
 
@@ -44,6 +42,20 @@ public final class TextFile {
    * @throws UnreadableException with a message that names the file
    */
   public static String read(Path file) throws UnreadableException {
+    return decode(readBytes(file), UTF_8, file + ", ");
+  }
+
+  /**
+   * The bytes of a file whose format determines its encoding.
+   *
+   * @throws UnreadableException with a message that names the file
+   */
+  public static byte[] readBytes(Path file) throws UnreadableException {
+    return readBytes(file, MAX_BYTES);
+  }
+
+  /** As {@link #readBytes(Path)}, for a file that must not be larger than {@code maxBytes}. */
+  public static byte[] readBytes(Path file, int maxBytes) throws UnreadableException {
     if (Files.isDirectory(file)) {
       throw new UnreadableException(
           file
@@ -52,15 +64,15 @@ public final class TextFile {
     }
     byte[] bytes;
     try (InputStream in = Files.newInputStream(file)) {
-      bytes = in.readNBytes(MAX_BYTES + 1);
+      bytes = in.readNBytes(maxBytes + 1);
     } catch (IOException e) {
       throw new UnreadableException(file + ": " + reason(e));
     }
-    if (bytes.length > MAX_BYTES) {
+    if (bytes.length > maxBytes) {
       throw new UnreadableException(
-          "%s: expected a text file of at most %d MiB".formatted(file, MAX_BYTES >> 20));
+          "%s: expected a file of at most %d MiB".formatted(file, maxBytes >> 20));
     }
-    return decode(bytes, file + ", ");
+    return bytes;
   }
 
   /**
@@ -68,20 +80,22 @@ public final class TextFile {
    *
    * @throws UnreadableException with a message that begins with the line
    */
-  public static String decode(byte[] bytes) throws UnreadableException {
-    return decode(bytes, "");
+  public static String decode(byte[] bytes, Charset charset) throws UnreadableException {
+    return decode(bytes, charset, "");
   }
 
-  private static String decode(byte[] bytes, String source) throws UnreadableException {
-    Charset charset = charsetOf(bytes);
+  private static String decode(byte[] bytes, Charset charset, String source)
+      throws UnreadableException {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     CharBuffer out = CharBuffer.allocate(bytes.length);
     boolean isInvalid = charset.newDecoder().decode(in, out, true).isError();
     String text = out.flip().toString();
-    if (isInvalid) {
+    int zero = text.indexOf(0); // UTF-16 without a mark can be valid UTF-8 with zero bytes
+    if (isInvalid || zero >= 0) {
+      String valid = zero < 0 ? text : text.substring(0, zero);
       throw new UnreadableException(
           "%sline %d: the text is not %s (byte 0x%02X). Save the file as UTF-8"
-              .formatted(source, (text + ".").lines().count(), charset.name(), in.get()));
+              .formatted(source, (valid + ".").lines().count(), charset, zero < 0 ? in.get() : 0));
     }
     return text.indexOf('\uFEFF') < 0 ? text : BYTE_ORDER_MARKS.matcher(text).replaceAll("");
   }
@@ -96,33 +110,5 @@ public final class TextFile {
     }
     String reason = failure instanceof FileSystemException e ? e.getReason() : failure.getMessage();
     return reason == null ? "the operating system gave no reason" : reason;
-  }
-
-  /** Without a mark, the zero bytes of a first character from ASCII show the encoding. */
-  private static Charset charsetOf(byte[] bytes) {
-    ByteBuffer start = ByteBuffer.wrap(bytes);
-    if (bytes.length >= 4) {
-      int first = start.getInt(0);
-      if (isMarkOrAscii(first)) {
-        return Charset.forName("UTF-32BE");
-      }
-      if (isMarkOrAscii(Integer.reverseBytes(first))) {
-        return Charset.forName("UTF-32LE");
-      }
-    }
-    if (bytes.length >= 2) {
-      char first = start.getChar(0);
-      if (isMarkOrAscii(first)) {
-        return UTF_16BE;
-      }
-      if (isMarkOrAscii(Character.reverseBytes(first))) {
-        return UTF_16LE;
-      }
-    }
-    return UTF_8;
-  }
-
-  private static boolean isMarkOrAscii(int character) {
-    return character == 0xFEFF || (character > 0 && character < 0x80);
   }
 }

@@ -3,10 +3,8 @@ package io.quorate.raftqueue.api.tls;
 import io.quorate.raftqueue.api.system.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -24,8 +22,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file with keys and certificates, as people save it: PEM in any text encoding, DER, PKCS #12 or
- * JKS. The message of each {@link IOException} has the file, the line and the cause.
+ * A file with keys and certificates, as people save it: PEM, DER, PKCS #12 or JKS. The message of
+ * each {@link IOException} has the file, the line and the cause.
  */
 public final class KeyFile {
 
@@ -76,32 +74,13 @@ public final class KeyFile {
   }
 
   static KeyFile read(Path file, Password password) throws IOException {
-    byte[] bytes = readBytes(file);
+    byte[] bytes = TextFile.readBytes(file, MAX_BYTES);
     String source = file.toString();
     if (BinaryKeyFile.isBinary(bytes)) {
       return new KeyFile(source, BinaryKeyFile.read(bytes, source, password), password);
     }
-    return parse(toText(bytes), source, password);
-  }
-
-  private static byte[] readBytes(Path file) throws IOException {
-    if (Files.isDirectory(file)) {
-      TextFile.read(file); // tells how that happens
-    }
-    try (InputStream in = Files.newInputStream(file)) {
-      return in.readNBytes(MAX_BYTES);
-    } catch (IOException e) {
-      throw new IOException(file + ": " + TextFile.reason(e), e);
-    }
-  }
-
-  private static String toText(byte[] bytes) {
-    try {
-      return TextFile.decode(bytes);
-    } catch (TextFile.UnreadableException e) {
-      // blocks are ASCII, so the encoding of the comments between them does not matter
-      return new String(bytes, StandardCharsets.ISO_8859_1);
-    }
+    // Blocks are ASCII, so replaced bytes in the comments between them do no harm.
+    return parse(new String(bytes, StandardCharsets.UTF_8).replace("\uFEFF", ""), source, password);
   }
 
   /**
@@ -116,6 +95,10 @@ public final class KeyFile {
     }
     if (text.isBlank()) {
       throw new IOException(source + ": the file is empty");
+    }
+    if (text.indexOf(0) >= 0) {
+      throw new IOException(
+          source + ": expected a PEM file in UTF-8, got zero bytes as in UTF-16. Save it as UTF-8");
     }
     throw new IOException(
         source

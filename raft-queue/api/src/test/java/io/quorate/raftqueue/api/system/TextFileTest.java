@@ -15,12 +15,23 @@ import org.junit.jupiter.api.io.TempDir;
 class TextFileTest {
 
   @Test
-  void readsEachFormOfUnicodeWithAndWithoutAMark() throws IOException {
-    for (String name : List.of("UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE")) {
-      for (String text : List.of("", "a", "name = Käse 😀\r\nnext\n")) {
-        Charset charset = Charset.forName(name);
-        assertThat(TextFile.decode(text.getBytes(charset))).as(name).isEqualTo(text);
-        assertThat(TextFile.decode(("\uFEFF" + text).getBytes(charset))).as(name).isEqualTo(text);
+  void readsUtf8WithAndWithoutAMark(@TempDir Path directory) throws IOException {
+    Path file = directory.resolve("a.conf");
+    for (String text : List.of("", "a", "name = Käse 😀\r\nnext\n")) {
+      assertThat(TextFile.read(Files.writeString(file, text))).isEqualTo(text);
+      assertThat(TextFile.read(Files.writeString(file, "\uFEFF" + text))).isEqualTo(text);
+    }
+  }
+
+  @Test
+  void refusesOtherFormsOfUnicodeWithAndWithoutAMark(@TempDir Path directory) throws IOException {
+    Path file = directory.resolve("password");
+    for (String name : List.of("UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE")) {
+      for (String text : List.of("apple\n", "\uFEFFapple\n", "apple\nKäse")) {
+        Files.write(file, text.getBytes(Charset.forName(name)));
+        assertThatThrownBy(() -> TextFile.read(file))
+            .as(name)
+            .hasMessageStartingWith(file + ", line 1: the text is not UTF-8");
       }
     }
   }
@@ -28,7 +39,7 @@ class TextFileTest {
   @Test
   void skipsTheMarksOfJoinedFiles() throws IOException {
     byte[] joined = "\uFEFFa\r\n\uFEFFb\uFEFF\n".getBytes(StandardCharsets.UTF_8);
-    assertThat(TextFile.decode(joined)).isEqualTo("a\r\nb\uFEFF\n");
+    assertThat(TextFile.decode(joined, StandardCharsets.UTF_8)).isEqualTo("a\r\nb\uFEFF\n");
   }
 
   @Test

@@ -126,11 +126,9 @@ class KeyFileTest {
     for (byte[] saved :
         List.of(
             windows.getBytes(UTF_8),
-            windows.getBytes(UTF_16LE),
-            text.getBytes(UTF_16LE),
-            text.getBytes(UTF_16),
             ("für München\n" + text).getBytes(ISO_8859_1),
-            (Files.readString(file("rsa.crt")).replaceAll("(?m)^", "# ") + text).getBytes(UTF_8),
+            ("\ufeff" + Files.readString(file("rsa.crt")).replaceAll("(?m)^", "# ") + text)
+                .getBytes(UTF_8),
             text.indent(4).getBytes(UTF_8),
             text.replace("-\n-", "--").strip().getBytes(UTF_8),
             text.replace("\n", "\r").getBytes(UTF_8),
@@ -138,6 +136,16 @@ class KeyFileTest {
             text.replace("\n", "\\n").getBytes(UTF_8))) {
       Files.write(file("saved"), saved);
       assertThat(names(read("saved", "saved", "secret"))).containsExactly("CN=ec");
+    }
+  }
+
+  @Test
+  void aFileInUtf16IsRefusedWithItsCause() throws Exception {
+    String text = Files.readString(file("ec.crt"));
+    for (byte[] saved : List.of(text.getBytes(UTF_16), text.getBytes(UTF_16LE))) {
+      Path wide = Files.write(file("wide"), saved);
+      assertThatThrownBy(() -> KeyFile.read(wide))
+          .hasMessageStartingWith(wide + ": expected a PEM file in UTF-8");
     }
   }
 
