@@ -65,7 +65,7 @@ STEPS = {
         "data-0.2.0": "the same for this release",
         "data-0.3.0": "the same for this release",
         "data-0.4.0": "the same for this release",
-        "low-levels": "nodes that wait beside a cluster of 0.2.0, or one that was held at its level",
+        "low-levels": "nodes that wait beside a cluster of 0.3.0, or one that was held at its level",
     }),
     "tools": Step("right", {
         "manual": "the examples of the manual",

@@ -77,7 +77,7 @@ run_step() {
       ! has_part data-0.2.0 || build_releases 0.2.0
       ! has_part data-0.3.0 || build_releases 0.3.0
       ! has_part data-0.4.0 || build_releases 0.4.0
-      ! has_part low-levels || build_releases 0.2.0 0.3.0
+      ! has_part low-levels || build_releases 0.3.0 0.4.0
       end_to_end_tests "$processes"
       ;;
     bridges)

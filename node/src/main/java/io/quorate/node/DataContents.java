@@ -11,7 +11,6 @@ import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.legacy.StoreMigration;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ratis.GroupFounder;
-import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,7 +56,7 @@ final class DataContents {
           "cluster/runs",
           "cluster/streams",
           "cluster/raft",
-          "cluster/raft/" + RatisConfig.MIGRATED_FILE,
+          "cluster/raft/migrated",
           "cluster/raft/none");
 
   private final Path directory;

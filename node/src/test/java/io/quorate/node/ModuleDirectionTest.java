@@ -289,11 +289,6 @@ class ModuleDirectionTest {
                       "MoveTable",
                       "MessageApplier",
                       "BackupRestore",
-                      // These propose what only level 4 can apply.
-                      "SplitSearch",
-                      "QueueDeletion",
-                      "TrashLabels",
-                      "Maintenance",
                       // These know the retry pauses that only leaders of level 5 keep.
                       "Validity",
                       "Redeclarations",
@@ -310,7 +305,8 @@ class ModuleDirectionTest {
                       "NodeAdmission",
                       "ChangeChecks",
                       "ClusterBackup",
-                      // This keeps the formats of level 4 from nodes of release 0.3.0.
+                      "Maintenance",
+                      "ProcessGuard",
                       "ReplicaCopier",
                       // These only pass it on: into an entry, a file, another membership or a
                       // greeting.

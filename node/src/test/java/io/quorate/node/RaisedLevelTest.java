@@ -26,7 +26,7 @@ class RaisedLevelTest {
   @TempDir Path directory;
 
   @Test
-  void theFirstClientFindsTheFeaturesOfLevel3() throws Exception {
+  void theFirstClientFindsTheFeaturesOfTheServedLevel() throws Exception {
     ReleasedDataTest.tar(
         "-xzf", "src/test/resources/logs/refused-by-0.1.0.tar.gz", "-C", directory.toString());
     Map<String, String> settings =
@@ -34,7 +34,7 @@ class RaisedLevelTest {
     try (TestNodes nodes = TestNodes.start(directory, 1, settings);
         Connection connection = nodes.connect(1);
         MqttScene scene = new MqttScene(nodes, true)) {
-      assertThat(directory.resolve("data/cluster/level")).content().startsWith("3 ");
+      assertThat(directory.resolve("data/cluster/level")).content().startsWith("4 ");
 
       Channel channel = connection.createChannel();
       channel.confirmSelect();
@@ -62,7 +62,7 @@ class RaisedLevelTest {
   @ParameterizedTest
   @CsvSource({
     "1 0.1.0, has feature level 1",
-    "2 0.2.0, quorate cluster upgrade",
+    "3 0.4.0, quorate cluster upgrade",
     "99 9.0.0, Start release 9.0.0",
     "damaged, is not checked"
   })
@@ -74,7 +74,7 @@ class RaisedLevelTest {
 
   @Test
   void aServedLevelGetsNoWarning() throws Exception {
-    assertThat(checkConfiguration("3 0.3.0")).doesNotContain("warning");
+    assertThat(checkConfiguration("4 0.4.0")).doesNotContain("warning");
   }
 
   private String checkConfiguration(String storedLevel) throws Exception {

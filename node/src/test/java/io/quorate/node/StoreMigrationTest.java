@@ -131,9 +131,9 @@ class StoreMigrationTest {
     assertThat(withoutFlags(messages(2))).isEqualTo(withoutFlags(expectedMessages()));
   }
 
-  /** The old build has the same groups, and would take new entries for old ones and vice versa. */
+  /** The old build has the same groups, and would take new entries for old ones. */
   @Test
-  void aNodeWithTheOldBuildNeitherGetsNorSendsEntries() throws Exception {
+  void aNodeWithTheOldBuildGetsNoEntries() throws Exception {
     unpack("three-nodes", 3);
     InetAddress loopback = InetAddress.getLoopbackAddress();
     start(1, 3);
@@ -146,11 +146,6 @@ class StoreMigrationTest {
         }
         assertThat(first).isNotEqualTo(OLD_STREAM);
       } while (!first.equals("quorate\3"));
-    }
-    try (Socket oldLeader = new Socket(loopback, raftPort(1))) {
-      oldLeader.setSoTimeout(60_000);
-      oldLeader.getOutputStream().write(OLD_STREAM.getBytes(UTF_8));
-      assertThat(oldLeader.getInputStream().read()).as("the end of the stream").isEqualTo(-1);
     }
   }
 

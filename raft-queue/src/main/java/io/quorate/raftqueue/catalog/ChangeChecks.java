@@ -115,20 +115,14 @@ final class ChangeChecks {
   private CatalogOperation encodeSupported(CatalogChange change) {
     RequestCheck.require(change, transformationProblem);
     requireNoHiddenExchange(change);
-    if (change instanceof CatalogChange.PutVhost c) {
-      requireLevel(c.vhost().isTracing(), Release.LEVEL_4, "tracing");
-      requireLevel(
-          c.vhost().retryCounts() != RetryCounts.ALL, Release.LEVEL_5, "retry-counts 'failures'");
-    }
-    return requireFit(CatalogCodec.encode(change));
-  }
-
-  private void requireLevel(boolean isUsed, int level, String feature) {
-    if (isUsed && catalog.membership().level() < level) {
+    if (change instanceof CatalogChange.PutVhost c
+        && c.vhost().retryCounts() != RetryCounts.ALL
+        && catalog.membership().level() < Release.LEVEL_5) {
       throw new RefusedException(
           RefusedException.Reason.PRECONDITION_FAILED,
-          feature + " needs all nodes on this release: run 'quorate cluster upgrade'");
+          "retry-counts 'failures' needs all nodes on this release: run 'quorate cluster upgrade'");
     }
+    return requireFit(CatalogCodec.encode(change));
   }
 
   /** Every release reads these changes, and the level cannot rise without them. */

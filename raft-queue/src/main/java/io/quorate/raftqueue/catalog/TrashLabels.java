@@ -9,7 +9,6 @@ import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.SavedQueue;
-import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.catalog.routing.QueueDestination;
 import java.util.List;
 import java.util.Objects;
@@ -37,17 +36,10 @@ public final class TrashLabels {
     clockMs = clock;
   }
 
-  /** Whether all nodes know the trash. */
-  public boolean isSupported() {
-    return catalog.membership().level() >= Release.LEVEL_4;
-  }
-
   /** Why the messages of a queue do not go to the trash; null if they do. */
   public @Nullable String whyNotKept(QueueDefinition queue) {
     if (clockMs == null) {
       return "the trash is off";
-    } else if (!isSupported()) {
-      return "the trash begins with 'quorate cluster upgrade'";
     } else if (!queue.ref().replicated()) {
       return "the trash keeps only replicated queues";
     } else if (!queue.has(QueueRole.Rule.GOES_TO_TRASH)) {
@@ -102,7 +94,6 @@ public final class TrashLabels {
       CatalogProposal proposal, CatalogChange change, @Nullable String user) {
     LongSupplier clock = clockMs;
     if (clock == null
-        || !isSupported()
         || !(change instanceof CatalogChange.Deletion deletion)
         || deletion.isForever()) {
       return proposal;

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class QueueRequests {
 
-  /** Its place in {@code StatsReply.dropped}, which is shorter from release 0.1.0. */
+  /** Its place in {@code StatsReply.dropped}. */
   private static final int REPLACED = 5;
 
   private final BiFunction<QueueRef, Request.Builder, CompletableFuture<Reply>> sender;
@@ -199,7 +199,7 @@ public final class QueueRequests {
             byReason.get(Drop.Reason.LENGTH_VALUE),
             byReason.get(Drop.Reason.DELIVERY_LIMIT_VALUE),
             byReason.get(Drop.Reason.REJECTED_VALUE),
-            byReason.size() > REPLACED ? byReason.get(REPLACED) : 0);
+            byReason.get(REPLACED));
   }
 
   private static QueueStats.Traffic traffic(Traffic traffic) {

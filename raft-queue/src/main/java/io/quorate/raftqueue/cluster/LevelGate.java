@@ -50,16 +50,17 @@ final class LevelGate implements Problem.Source {
   }
 
   /**
-   * Nodes of an older release still serve clients, and a shard that elected this node would stop.
+   * Nodes of an older release still serve clients, and a shard that elected this node would stop. A
+   * node without a link may run such a release.
    */
   boolean leavesShardsToOthers() {
     return membership.get().isLevelTooLow()
-        && nodes.get().stream().anyMatch(node -> isBelow(node, Release.THIS.maxLevel()));
+        && nodes.get().stream().anyMatch(node -> Upgrade.isMissing(node) || isOlder(node));
   }
 
-  private static boolean isBelow(ClusterStatus.Node node, int level) {
+  private static boolean isOlder(ClusterStatus.Node node) {
     Release release = node.release();
-    return release != null && release.maxLevel() < level;
+    return release != null && release.maxLevel() < Release.THIS.maxLevel();
   }
 
   @Override
@@ -78,20 +79,19 @@ final class LevelGate implements Problem.Source {
     List<String> awaited = new ArrayList<>();
     for (ClusterStatus.Node node : nodes) {
       if (Upgrade.isMissing(node)) {
-        awaited.add("node " + node.id() + " is unreachable");
-      } else if (isBelow(node, Release.THIS.maxLevel())) {
+        awaited.add("node " + node.id() + " is unreachable or runs a release that is too old");
+      } else if (isOlder(node)) {
         awaited.add("node " + node.id() + " runs " + node.release());
       }
     }
     if (awaited.isEmpty()) {
       return "all nodes run this release, so the leader of the catalog is about to raise it";
     }
-    String remedy = "Start release " + Release.THIS.version() + " on all nodes";
-    if (nodes.stream().anyMatch(Upgrade::isMissing)) {
-      remedy += ", and run 'quorate node remove' for a node that is gone for good";
-    } else if (nodes.stream().noneMatch(node -> isBelow(node, LOWEST_SERVED_LEVEL))) {
-      remedy = "Run 'quorate cluster upgrade'";
-    }
+    String remedy =
+        nodes.stream().anyMatch(Upgrade::isMissing)
+            ? "Start release %s on all nodes, and run 'quorate node remove' for a node that is gone for good"
+                .formatted(Release.THIS.version())
+            : "Run 'quorate cluster upgrade'";
     return String.join(", ", awaited) + ". " + remedy;
   }
 
@@ -106,7 +106,7 @@ final class LevelGate implements Problem.Source {
     }
     return ("the cluster has feature level %d, and this release serves clients only from level %d on."
             + " For a rolling upgrade, run 'quorate cluster upgrade' while all nodes run release"
-            + " 0.3.0, before the first restart. Otherwise this node waits until all nodes run"
+            + " 0.4.0, before the first restart. Otherwise this node waits until all nodes run"
             + " this release, and the level then rises by itself")
         .formatted(level, LOWEST_SERVED_LEVEL);
   }

@@ -110,9 +110,9 @@ final class MaintenanceTasks {
     member.membership.run();
     if (member.levelGate.isOpen()) {
       member.comparison.tick();
-    }
-    if (member.diskAlarm.freeBytes() >= 0) {
-      member.trash.tick();
+      if (member.diskAlarm.freeBytes() >= 0) {
+        member.trash.tick();
+      }
     }
   }
 

@@ -47,12 +47,7 @@ public record FitnessReport(
     this(ailments, strains, groupsSatOut, isOnProbation, 0, LONG_STEADY_MS);
   }
 
-  /** A node of release 0.1.0 sends no report. It counts as fit unless it has a disk alarm. */
   public static FitnessReport fromPing(Ping ping) {
-    if (!ping.hasFitness()) {
-      Set<Ailment> ailments = ping.getDiskAlarm() ? Set.of(Ailment.LOW_DISK) : Set.of();
-      return new FitnessReport(ailments, ailments, Set.of(), false);
-    }
     NodeFitness sent = ping.getFitness();
     return new FitnessReport(
         decode(sent.getAilmentsList()),

@@ -4,7 +4,6 @@ import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.raft.ratis.GroupFounder;
-import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -164,7 +163,6 @@ public final class StoreMigration {
       if (Files.exists(store.resolve(INCARNATION))) {
         Files.copy(store.resolve(INCARNATION), temporary.resolve(INCARNATION));
       }
-      Files.createFile(groups.resolve(RatisConfig.MIGRATED_FILE));
       Files.createFile(temporary.resolve(UNFINISHED));
       DurableFiles.forceTree(temporary);
       DurableFiles.delete(target); // It has no replica.

@@ -73,6 +73,12 @@ public record LinkIdentity(String cluster, int node, long incarnation) {
       return new Mismatch(
           "wrong node: expected another node, got node " + node + ", which is this node", false);
     }
+    if (other.getMaxLevel() < Release.LOWEST_SERVED_LEVEL) {
+      return new Mismatch(
+          "wrong release: expected support of level %d, got %s. Start release %s on all nodes, or go back to the older release and upgrade one release at a time"
+              .formatted(Release.LOWEST_SERVED_LEVEL, release(other), Release.THIS.version()),
+          false);
+    }
     int level = own.level();
     if (level > 0 && !release(other).supports(level)) {
       return new Mismatch(

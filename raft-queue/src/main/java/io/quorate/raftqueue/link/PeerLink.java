@@ -524,7 +524,7 @@ public final class PeerLink implements AutoCloseable {
           fail("message of unknown kind");
         }
         default -> {
-          if (!isProbe) { // release 0.1.0 takes a probe for a link
+          if (!isProbe) { // a probe only tests the route
             listener.received(PeerLink.this, message);
           }
         }

@@ -37,7 +37,7 @@ class StreamDefinitionsTest {
                 policy("streams", false, Map.of("max-length-bytes", 1L)),
                 VerdictTest.queue("first", Map.of()),
                 new CatalogChange.PutQueueArguments(1, STREAM),
-                new CatalogChange.PutMembership(Membership.NONE.withLevel(3)),
+                new CatalogChange.PutMembership(Membership.NONE.withLevel(4)),
                 stream("requested before the upgrade", Map.of()),
                 VerdictTest.queue("second", Map.of()))
             .map(one -> CatalogProposal.newBuilder().setOperation(CatalogCodec.encode(one)).build())

@@ -83,7 +83,7 @@ class VerdictTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, 2, 3})
   void belowTheServedLevelsOnlyChangesOfNodesAreProposed(int level) {
     UserDefinition user =
         new UserDefinition("u", null, Set.of(), Map.of(), Map.of(), UserDefinition.NEW)
@@ -104,13 +104,13 @@ class VerdictTest {
         1,
         List.of(
             low.propose(new CatalogChange.NodeStarted(1, 1)),
-            low.propose(new CatalogChange.PutMembership(low.membership().withLevel(3)))));
+            low.propose(new CatalogChange.PutMembership(low.membership().withLevel(4)))));
     assertThat(low.check(changes))
         .allMatch(effect -> effect.isChange() && effect.refusal() == null);
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {3, 4})
+  @ValueSource(ints = {4, 5})
   void anArgumentOfStreamsIsRefusedAtEveryLevel(int level) {
     assertThat(at(level).check(List.of(queue("log", Map.of("x-max-age", "1D")))))
         .singleElement()
@@ -160,7 +160,7 @@ class VerdictTest {
       LocalCatalog replica = at(level);
       for (int index = 1; index <= 60; index++) {
         CatalogChange change = changes.next();
-        if (!isSupported(at(3), change)) {
+        if (!isSupported(at(4), change)) {
           continue;
         }
         CatalogProposal logged =
@@ -174,11 +174,11 @@ class VerdictTest {
     }
   }
 
-  /** Below level 3, this is what the release of that level has proposed. */
+  /** Below level 4, this is what the release of that level has proposed. */
   static CatalogProposal proposeAtItsLevel(LocalCatalog catalog, CatalogChange change) {
     return switch (catalog.membership().level()) {
       case 1 -> logged(change).build();
-      case 2 ->
+      case 2, 3 ->
           logged(change)
               .setVerdict(catalog.read(state -> Validity.judge(change, state)).encode())
               .build();

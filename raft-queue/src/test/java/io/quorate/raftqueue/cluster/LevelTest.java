@@ -43,13 +43,12 @@ class LevelTest {
 
   @Test
   void aLevelThatIsNotServedRisesAtOnceWhenAllNodesRunThisRelease() {
-    Release previous = new Release("0.3.0", 1, 3);
+    Release previous = new Release("0.4.0", 1, 4);
     for (Duration delay : List.of(Duration.ZERO, Duration.ofHours(1))) {
       LevelTimer timer = new LevelTimer(delay);
-      assertThat(timer.next(1, nodes(Release.THIS, NEXT), 0)).isEqualTo(1);
-      assertThat(timer.next(2, nodes(Release.THIS, previous), 0)).isEqualTo(2);
-      for (int level = 1; level <= 3; level++) {
-        assertThat(timer.next(level, nodes(Release.THIS, Release.THIS), 0)).isEqualTo(3);
+      assertThat(timer.next(3, nodes(Release.THIS, previous), 0)).isEqualTo(3);
+      for (int level = 1; level <= 4; level++) {
+        assertThat(timer.next(level, nodes(Release.THIS, Release.THIS), 0)).isEqualTo(4);
       }
     }
   }
@@ -60,8 +59,8 @@ class LevelTest {
       ClusterStatus.Node dead = new ClusterStatus.Node(2, "h", 2, state, false, null, List.of());
       assertThat(
               new LevelTimer(Duration.ZERO).next(2, List.of(nodes(Release.THIS).get(0), dead), 0))
-          .isEqualTo(state == Membership.State.LEAVING ? 3 : 2);
-      assertThat(Upgrade.of(3, List.of(nodes(Release.THIS).get(0), dead)).isPossible()).isFalse();
+          .isEqualTo(state == Membership.State.LEAVING ? 4 : 2);
+      assertThat(Upgrade.of(4, List.of(nodes(Release.THIS).get(0), dead)).isPossible()).isFalse();
     }
   }
 

@@ -318,7 +318,8 @@ class LostNodesTest {
 
       cluster.stop(3);
       cluster.awaitReady();
-      assertThat(cluster.member(1).rpc.recovery(2, QUERY).join().getReplicasList()).hasSize(3);
+      assertThat(cluster.member(1).rpc.recovery(2, QUERY).join().getReport().getReplicasList())
+          .hasSize(3);
     }
   }
 

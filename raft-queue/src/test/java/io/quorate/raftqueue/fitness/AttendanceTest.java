@@ -387,11 +387,7 @@ class AttendanceTest {
   }
 
   @Test
-  void readsThePingsOfOtherReleases() {
-    assertThat(FitnessReport.fromPing(Ping.getDefaultInstance())).isEqualTo(FitnessReport.FIT);
-    assertThat(FitnessReport.fromPing(Ping.newBuilder().setDiskAlarm(true).build()).ailments())
-        .containsExactly(Ailment.LOW_DISK);
-
+  void readsThePingsOfLaterReleases() {
     FitnessReport report =
         new FitnessReport(
             EnumSet.allOf(Ailment.class), Set.of(Ailment.PAUSES), Set.of(-1, 3), true);

@@ -29,7 +29,7 @@ class LinkIdentityTest {
 
   private final RecordingListener events = new RecordingListener();
 
-  /** Returns a hello as release 0.1.0 sends it: without a receiver or an id. */
+  /** Returns a hello without a receiver or an id. */
   private static Hello.Builder hello(String cluster, int node) {
     return new LinkIdentity(cluster, node, 1).hello(1).toBuilder();
   }
@@ -42,6 +42,7 @@ class LinkIdentityTest {
           List.of(
               hello("c", 2).setToNode(3),
               hello("c", 1),
+              hello("c", 2).setRelease("0.3.0").setMaxLevel(3),
               hello("other", 2).setToNode(1),
               hello("c", 2).setToNode(1).setClusterId("two"))) {
         try (StalledSocket<FromNode> peer = StalledSocket.open(first.port(), FromNode.parser())) {
@@ -58,6 +59,16 @@ class LinkIdentityTest {
         assertThat(events.awaitInbound().node()).isEqualTo(2);
       }
     }
+  }
+
+  @Test
+  void aReleaseWithoutAServedLevelIsRefusedAlsoAtItsOwnLevel() {
+    events.level = 3;
+    LinkIdentity own = new LinkIdentity("c", 1, 1);
+    Hello tooOld = hello("c", 2).setRelease("0.3.0").setMaxLevel(3).build();
+    assertThat(own.findMismatch(tooOld, 2, events).reason())
+        .contains("got release 0.3.0 (levels 1 to 3). Start release", "one release at a time");
+    assertThat(own.findMismatch(tooOld.toBuilder().setMaxLevel(4).build(), 2, events)).isNull();
   }
 
   @Test

@@ -57,8 +57,7 @@ record Features(
 
   /** A cluster stays at a lower level during a rolling upgrade, so each served level has seeds. */
   private static int levelOf(long seed) {
-    long rest = seed % 7;
-    return rest <= 1 ? Release.LEVEL_3 : rest == 2 ? Release.LEVEL_4 : Release.THIS.maxLevel();
+    return seed % 7 <= 2 ? Release.LEVEL_4 : Release.THIS.maxLevel();
   }
 
   static Features draw(long seed) {

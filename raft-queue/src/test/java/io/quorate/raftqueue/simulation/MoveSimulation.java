@@ -100,8 +100,7 @@ final class MoveSimulation {
     this.time = new SimTime(seed, 0);
     this.mutation = mutation;
     this.directory = directory;
-    this.level =
-        seed % 4 == 0 ? Release.LEVEL_3 : seed % 4 == 1 ? Release.LEVEL_4 : Release.THIS.maxLevel();
+    this.level = seed % 4 <= 1 ? Release.LEVEL_4 : Release.THIS.maxLevel();
     this.hasFaults = seed % 3 != 0;
     this.hasSharedPrefetches = mutation == MoveMutation.NONE && seed % 5 >= 3;
     this.isOnlyBypassing = seed % 15 == 7;

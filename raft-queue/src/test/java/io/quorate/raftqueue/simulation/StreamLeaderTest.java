@@ -8,7 +8,6 @@ import io.quorate.message.v1.Delivery;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
-import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.message.AppendedEntries;
 import io.quorate.raftqueue.api.message.ConsumerOptions;
@@ -210,15 +209,9 @@ class StreamLeaderTest {
   }
 
   @Test
-  void shortensASegmentFromBeforeItsSizeLimitFromLevel4On() {
-    shard.level = Release.LEVEL_3;
+  void shortensASegmentFromBeforeItsSizeLimit() {
     appendEachSecond(100);
     limit("x-max-length-bytes", 30_000);
-    searchAt(100_000);
-    assertThat(stats().records()).isEqualTo(100);
-    failOver();
-    searchAt(100_000);
-    shard.level = Release.LEVEL_4;
     searchAt(100_000);
     assertThat(stats().bytes()).isBetween(30_000L, 31_100L);
     assertThat(shard.timeouts()).isEmpty();

@@ -49,10 +49,7 @@ abstract class EarlierReleases {
     cluster.close();
   }
 
-  /**
-   * @param level what the data has after the start: that of the release, or the lowest served one
-   */
-  void assertDataAndBackupOpenWhole(String version, int level, Path directory) throws Exception {
+  void assertDataAndBackupOpenWhole(String version, Path directory) throws Exception {
     String backup = directory.resolve("backup").toString();
     found(version);
     quorate("cluster", "backup", backup);
@@ -62,7 +59,7 @@ abstract class EarlierReleases {
     launch(build, "start", "1", "2", "3");
 
     assertMessages(3, published);
-    assertThat(storedLevel(3)).startsWith(level + " ");
+    assertThat(storedLevel(3)).startsWith("4 ");
 
     cluster.runSuccessfully("wipe");
     launch(build, "up", "--restore", backup);

@@ -14,15 +14,15 @@ import org.junit.jupiter.api.Test;
 class LowLevelsIT extends EarlierReleases {
 
   @Test
-  void aNodeWaitsBesideAClusterThatWasHeldAtLevel2() throws Exception {
-    found("0.2.0");
+  void aNodeWaitsBesideAClusterThatWasHeldAtLevel3() throws Exception {
+    found("0.3.0");
     cluster.runSuccessfully("down");
-    launch(LaunchedCluster.release("0.3.0"), "up");
+    launch(LaunchedCluster.release("0.4.0"), "up");
     cluster.runSuccessfully("down", "1");
 
     launch(build, "start", "1");
 
-    awaitWaiting(1, "node 3 runs release 0.3.0 (levels 1 to 3). Run 'quorate cluster upgrade'");
+    awaitWaiting(1, "node 3 runs release 0.4.0 (levels 1 to 4). Run 'quorate cluster upgrade'");
     Command.Result transfer = askNode(2, "shard", "transfer-leader", "0", "1");
     assertThat(transfer.err()).as("a shard would stop at node 1").contains("sits out");
     quorate("shard", "transfer-leader", "catalog", "1");
@@ -32,7 +32,7 @@ class LowLevelsIT extends EarlierReleases {
     assertThat(askNode(1, "cluster", "backup", cluster.data() + "/backup").err())
         .contains("feature level");
     publish(2);
-    assertThat(storedLevel(1)).startsWith("2 ");
+    assertThat(storedLevel(1)).startsWith("3 ");
 
     quorate("cluster", "upgrade");
 
@@ -43,14 +43,18 @@ class LowLevelsIT extends EarlierReleases {
 
   @Test
   void aSkippedReleaseAndADeadNodeNeedNoWayBack() throws Exception {
-    found("0.2.0");
+    found("0.3.0");
     cluster.runSuccessfully("down", "1");
     launch(build, "start", "1");
-    awaitWaiting(1, "node 3 runs release 0.2.0 (levels 1 to 2). Start release");
+    awaitWaiting(1, "node 3 is unreachable or runs a release that is too old. Start release");
+    Await.until(
+        "the status names the refused release",
+        LIMIT,
+        () -> askNode(1, "cluster", "status").output().contains("got release 0.3.0"));
     publish(2);
     cluster.runSuccessfully("kill", "2", "3");
     launch(build, "start", "2");
-    awaitWaiting(2, "to 3: node 3 is unreachable");
+    awaitWaiting(2, "to 4: node 3 is unreachable");
 
     quorate("node", "remove", "3", "--wait", "2m");
 

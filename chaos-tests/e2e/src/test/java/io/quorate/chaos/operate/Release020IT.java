@@ -10,6 +10,6 @@ class Release020IT extends EarlierReleases {
 
   @Test
   void dataAndBackupOpenWhole(@TempDir Path directory) throws Exception {
-    assertDataAndBackupOpenWhole("0.2.0", 3, directory);
+    assertDataAndBackupOpenWhole("0.2.0", directory);
   }
 }

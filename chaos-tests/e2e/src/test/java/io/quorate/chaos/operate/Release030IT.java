@@ -10,6 +10,6 @@ class Release030IT extends EarlierReleases {
 
   @Test
   void dataAndBackupOpenWhole(@TempDir Path directory) throws Exception {
-    assertDataAndBackupOpenWhole("0.3.0", 3, directory);
+    assertDataAndBackupOpenWhole("0.3.0", directory);
   }
 }

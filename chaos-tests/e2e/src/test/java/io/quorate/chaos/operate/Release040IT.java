@@ -10,6 +10,6 @@ class Release040IT extends EarlierReleases {
 
   @Test
   void dataAndBackupOpenWhole(@TempDir Path directory) throws Exception {
-    assertDataAndBackupOpenWhole("0.4.0", 4, directory);
+    assertDataAndBackupOpenWhole("0.4.0", directory);
   }
 }

@@ -21,10 +21,6 @@ public interface RequestGuard {
   /** Returns what a request carries for the guard of its receiver. */
   byte[] stamp(int receiver);
 
-  /**
-   * Returns why a request is refused, or null.
-   *
-   * @param stamp empty from release 0.2.0 or earlier
-   */
+  /** Returns why a request is refused, or null. */
   @Nullable String findRefusal(int sender, byte[] stamp);
 }

@@ -6,6 +6,7 @@ import io.quorate.link.v1.Ping;
 import io.quorate.link.v1.ProcessRefusal;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.cluster.Membership;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.peer.NodeLinks;
@@ -211,7 +212,7 @@ public final class ProcessGuard implements LinkGuard, RequestGuard, Problem.Sour
     int node = other.getNode();
     NodeRun known = history.latestOf(node);
     // Within one run, a hello may be older than a pong. Its sender compares the ticks itself.
-    if (known == null || other.getRunsCount() == 0 || runId(other) == known.getId()) {
+    if (known == null || runId(other) == known.getId()) {
       return null;
     }
     if (!RunHistory.covers(other.getRunsList(), known)) {
@@ -244,7 +245,6 @@ public final class ProcessGuard implements LinkGuard, RequestGuard, Problem.Sour
     return ProcessRefusal.newBuilder().setReason(reason);
   }
 
-  /** Returns 0 for release 0.2.0 or earlier. */
   private static long runId(Hello hello) {
     return hello.getRunsCount() == 0 ? 0 : hello.getRuns(hello.getRunsCount() - 1).getId();
   }
@@ -270,21 +270,21 @@ public final class ProcessGuard implements LinkGuard, RequestGuard, Problem.Sour
 
   @Override
   public @Nullable String findRefusal(int sender, byte[] stamp) {
-    long id = 0;
-    if (stamp.length >= STAMP_BYTES) {
-      ByteBuffer fields = ByteBuffer.wrap(stamp);
-      id = fields.getLong();
-      NodeRun known =
-          NodeRun.newBuilder()
-              .setIncarnation(fields.getLong())
-              .setId(fields.getLong())
-              .setTicks(fields.getLong())
-              .build();
-      if (sender > 0 && !hasDeparted(sender)) {
-        String fork = checkOwnDirectory(sender, known);
-        if (fork != null) {
-          return fork;
-        }
+    if (stamp.length < STAMP_BYTES) {
+      return "node " + sender + " runs a release that is too old: upgrade it";
+    }
+    ByteBuffer fields = ByteBuffer.wrap(stamp);
+    long id = fields.getLong();
+    NodeRun known =
+        NodeRun.newBuilder()
+            .setIncarnation(fields.getLong())
+            .setId(fields.getLong())
+            .setTicks(fields.getLong())
+            .build();
+    if (sender > 0 && !hasDeparted(sender)) {
+      String fork = checkOwnDirectory(sender, known);
+      if (fork != null) {
+        return fork;
       }
     }
     return isAdmitted(sender, id)
@@ -298,12 +298,15 @@ public final class ProcessGuard implements LinkGuard, RequestGuard, Problem.Sour
     if (holder != null) {
       return runId(holder) == id;
     }
+    if (hasDeparted(node)) {
+      return true; // Until its groups have removed it, their majorities may need it.
+    }
+    if (membership.get().level() < Release.LOWEST_SERVED_LEVEL) {
+      // The cluster may have nodes of a release that is too old, and only a hello tells that.
+      return Long.valueOf(id).equals(admitted.get(node));
+    }
     NodeRun known = history.latestOf(node);
-    // Until its groups have removed it, their majorities may need a node that has departed.
-    return known == null
-        || id == 0
-        || id == admitted.getOrDefault(node, known.getId())
-        || hasDeparted(node);
+    return known == null || id == admitted.getOrDefault(node, known.getId());
   }
 
   // ---- this process

@@ -6,7 +6,6 @@ import io.quorate.link.v1.ReplicaStandings.Standing;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -19,9 +18,6 @@ public final class Standings {
   private final int self;
   private final Map<Integer, RaftGroup> groups;
   private final Map<Integer, ReplicaStandings> told = new ConcurrentHashMap<>();
-
-  /** The nodes of release 0.3.0, which report only a replica that is behind, as a problem. */
-  private final Set<Integer> untold = ConcurrentHashMap.newKeySet();
 
   /**
    * @param groups the groups with a replica on this node, by number
@@ -44,12 +40,7 @@ public final class Standings {
   }
 
   public void read(int node, Ping ping) {
-    if (ping.hasStandings()) {
-      told.put(node, ping.getStandings());
-      untold.remove(node);
-    } else {
-      untold.add(node);
-    }
+    told.put(node, ping.getStandings());
   }
 
   /** Takes the reply about one replica, so that a status is not as old as the last ping. */
@@ -63,16 +54,15 @@ public final class Standings {
   /** The link to a node has ended. Its next process may have an empty disk. */
   public void forget(int node) {
     told.remove(node);
-    untold.remove(node);
   }
 
   public boolean hasData(int node, int group) {
-    return untold.contains(node) || find(node, group).getHasData();
+    return find(node, group).getHasData();
   }
 
-  /** Returns the voters that the leader of a group names; null if there is no such report. */
+  /** Returns the voters that the leader of a group names; null without a leader. */
   public @Nullable List<Integer> voters(int group, @Nullable Integer leader) {
-    return leader == null || untold.contains(leader) ? null : find(leader, group).getVotersList();
+    return leader == null ? null : find(leader, group).getVotersList();
   }
 
   private Standing find(int node, int group) {

@@ -118,7 +118,6 @@ public final class Reports {
       record.addAsker(asker);
     }
     RecoveryReply.Builder reply = RecoveryReply.newBuilder().setId(query.getId()).setReport(report);
-    report.getReplicasList().forEach(one -> reply.addReplicasBuilder().setGroup(one.getGroup()));
     RecoveryPlan plan =
         record.sharedPlan(); // If it is null, this node makes none without the asker.
     return Optional.of((plan == null ? reply : reply.setPlan(plan)).build());

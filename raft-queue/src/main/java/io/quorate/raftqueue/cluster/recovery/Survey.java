@@ -34,10 +34,7 @@ record Survey(int self, Map<Integer, RecoveryReply> replies, Set<Integer> expect
       "the cluster has recovered without knowing node %d, which keeps its newer data. 'quorate cluster status' at another node shows the choices";
 
   private List<NodeReport> allReports() {
-    return replies.values().stream()
-        .filter(RecoveryReply::hasReport)
-        .map(RecoveryReply::getReport)
-        .toList();
+    return replies.values().stream().map(RecoveryReply::getReport).toList();
   }
 
   Set<Integer> departed() {
@@ -61,17 +58,7 @@ record Survey(int self, Map<Integer, RecoveryReply> replies, Set<Integer> expect
 
   /** Returns why these answers allow no plan, whichever nodes are lost; null if they allow one. */
   @Nullable String findObstacle() {
-    if (departed().contains(self)) {
-      return LEFT_OUT.formatted(self);
-    }
-    return replies.entrySet().stream()
-        .filter(reply -> !reply.getValue().hasReport())
-        .findFirst()
-        .map(
-            reply ->
-                "node %d runs an earlier release: expected this release on all remaining nodes"
-                    .formatted(reply.getKey()))
-        .orElse(null);
+    return departed().contains(self) ? LEFT_OUT.formatted(self) : null;
   }
 
   /** Returns the next step of a node that is to continue without the nodes of an order. */

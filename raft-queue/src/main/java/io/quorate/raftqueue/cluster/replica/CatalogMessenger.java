@@ -4,7 +4,6 @@ import io.quorate.link.v1.CatalogApplied;
 import io.quorate.link.v1.CatalogRequest;
 import io.quorate.link.v1.FromNode;
 import io.quorate.link.v1.ToNode;
-import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import io.quorate.raftqueue.cluster.peer.NodeLinks;
@@ -60,14 +59,9 @@ public final class CatalogMessenger implements LeaderDirectory.Listener {
       return;
     }
     PeerLink link = links.peer(leader.node());
-    if (link != null && (!request.hasLeaseForNode() || grantsLeases(link.release()))) {
+    if (link != null) {
       link.send(ToNode.newBuilder().setCatalogChange(request).build());
     }
-  }
-
-  /** A leader of a release without leases would log each question as an error. */
-  private static boolean grantsLeases(@Nullable Release leader) {
-    return leader == null || leader.maxLevel() >= Release.LEVEL_3;
   }
 
   /** Handles a request of another node. */

@@ -64,15 +64,13 @@ public final class ClusterTrash implements Trash, AutoCloseable {
     }
   }
 
-  /** One thread calls it once a second, after the first check of the disk. */
+  /** One thread calls it once a second, after the first check of the disk, if the node serves. */
   public void tick() {
-    if (labels.isSupported()) {
-      keeper.tick();
-      TrashRoomReport own = RoomReports.describe(room, keeper.shards(), keeper.entries());
-      rooms.put(node.config().nodeId(), own);
-      restorer.tick();
-      sweeper.tick();
-    }
+    keeper.tick();
+    TrashRoomReport own = RoomReports.describe(room, keeper.shards(), keeper.entries());
+    rooms.put(node.config().nodeId(), own);
+    restorer.tick();
+    sweeper.tick();
   }
 
   public void report(Ping.Builder ping) {
@@ -109,7 +107,7 @@ public final class ClusterTrash implements Trash, AutoCloseable {
   }
 
   private Set<Integer> shards() {
-    return labels.isSupported() ? node.catalog().membership().shards().keySet() : Set.of();
+    return node.catalog().membership().shards().keySet();
   }
 
   @Override
@@ -249,7 +247,6 @@ public final class ClusterTrash implements Trash, AutoCloseable {
 
   @Override
   public SavedQueue decode(ByteString label) {
-    requireSupport();
     try {
       return TrashLabels.decode(TrashLabel.parseFrom(label));
     } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
@@ -260,20 +257,11 @@ public final class ClusterTrash implements Trash, AutoCloseable {
 
   @Override
   public CompletableFuture<Step> store(QueueDefinition target, String source, SavedPart part) {
-    requireSupport();
     return node.target(
             client,
             target,
             producerOf(UUID.nameUUIDFromBytes(source.getBytes(StandardCharsets.UTF_8))))
         .store(part);
-  }
-
-  private void requireSupport() {
-    if (!labels.isSupported()) {
-      throw new RefusedException(
-          Reason.PRECONDITION_FAILED,
-          "a restore needs all nodes on this release: run 'quorate cluster upgrade'");
-    }
   }
 
   @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.link.v1.Hello;
 import io.quorate.link.v1.Ping;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import io.quorate.raftqueue.cluster.peer.NodeLinks;
@@ -23,6 +24,7 @@ class ProcessGuardTest {
 
   @TempDir Path directory;
   private boolean isOtherLost;
+  private int level = Release.LOWEST_SERVED_LEVEL;
 
   private final class Run implements ProcessGuard.Listener {
     final int node;
@@ -42,7 +44,7 @@ class ProcessGuardTest {
           new ProcessGuard(
               config,
               incarnation,
-              config::founders,
+              () -> config.founders().withLevel(level),
               new NodeLinks(node, new LeaderDirectory()),
               other -> isOtherLost,
               this);
@@ -172,13 +174,21 @@ class ProcessGuardTest {
   }
 
   @Test
-  void aNodeMayGoBackToAReleaseWithoutRuns() throws IOException {
+  void aRequestWithoutAStampIsRefused() throws IOException {
+    assertThat(new Run(2, 1).guard.findRefusal(1, new byte[0])).contains("too old");
+  }
+
+  @Test
+  void belowTheServedLevelsRaftNeedsALinkFirst() throws IOException {
     Run witness = new Run(2, 1);
-    new Run(1, 100).tickFor(witness);
-    assertThat(witness.guard.findRefusal(1, new byte[0])).isNull();
-    assertThat(witness.guard.check(Hello.newBuilder().setNode(1).build(), false)).isNull();
-    witness.guard.ponged(1, Ping.getDefaultInstance());
-    assertThat(witness.admitsLink(new Run(1, 300), false)).isTrue();
+    Run other = new Run(1, 1);
+    assertThat(witness.admitsRaft(other)).isTrue();
+
+    level = Release.LOWEST_SERVED_LEVEL - 1;
+    assertThat(witness.admitsRaft(other)).isFalse();
+    assertThat(witness.admitsLink(other, false)).isTrue();
+    assertThat(witness.admitsRaft(other)).isTrue();
+    assertThat(witness.admitsRaft(new Run(1, 2))).as("it may run another release").isFalse();
   }
 
   @Test

@@ -60,10 +60,4 @@ class SurveyTest {
     RecoveryReply recovered = reply(2, LOST).toBuilder().setPlan(plan).build();
     assertThat(next(1, reply(1, LOST), recovered).reason()).contains("keeps its newer data");
   }
-
-  @Test
-  void aNodeOfAnEarlierReleaseIsNamed() {
-    assertThat(next(1, reply(1, LOST), RecoveryReply.getDefaultInstance()).reason())
-        .startsWith("node 2 runs an earlier release");
-  }
 }

@@ -14,7 +14,7 @@ import java.util.Properties;
  * node can return to the earlier one until the level rises.
  * docs/contributing/add-a-queue-feature.md tells how to add something at a new level.
  *
- * @param version such as {@code 0.1.0}
+ * @param version such as {@code 0.4.0}
  * @param minLevel the lowest level of a cluster in which it can start, {@code >= 1}
  * @param maxLevel the highest one
  */
@@ -23,23 +23,23 @@ public record Release(String version, int minLevel, int maxLevel) {
   /** The running release, as {@code release.properties} describes it. */
   public static final Release THIS = read();
 
-  /** The level of all stored forms and link messages that release 0.1.0 cannot read. */
+  /** Logs and snapshots can have this level and the next one, but no leader writes them. */
   public static final int LEVEL_2 = 2;
 
-  /** The same for release 0.2.0. */
   public static final int LEVEL_3 = 3;
 
-  /** The same for release 0.3.0. */
+  /** The highest level of release 0.4.0. */
   public static final int LEVEL_4 = 4;
 
-  /** The same for release 0.4.0. */
+  /** The level of all stored forms and link messages that release 0.4.0 cannot read. */
   public static final int LEVEL_5 = 5;
 
   /**
    * Replicas apply the entries of all levels, but a node serves clients and leads shards only from
-   * this one on. It must not be above the highest level of the previous release.
+   * this one on, and has no link to a release that lacks it. It must not be above the highest level
+   * of the previous release.
    */
-  public static final int LOWEST_SERVED_LEVEL = LEVEL_3;
+  public static final int LOWEST_SERVED_LEVEL = LEVEL_4;
 
   /** The release of RabbitMQ that clients and tools choose their behaviour by. */
   public static final String RABBITMQ_VERSION = "4.2.0";
@@ -87,7 +87,7 @@ public record Release(String version, int minLevel, int maxLevel) {
         && Byte.toUnsignedInt(entry.get(start + 1)) >= level;
   }
 
-  /** Such as {@code release 0.1.0 (levels 1 to 2)}. */
+  /** Such as {@code release 0.4.0 (levels 1 to 4)}. */
   @Override
   public String toString() {
     return "release %s (levels %d to %d)".formatted(version, minLevel, maxLevel);

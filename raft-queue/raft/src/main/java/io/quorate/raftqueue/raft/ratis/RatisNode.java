@@ -142,9 +142,6 @@ public final class RatisNode implements RaftNode {
     StreamNegotiator streams =
         new StreamNegotiator(receiver, RatisProperties.MAX_MESSAGE_BYTES, key, protocols);
     streams.fitTo(FileHandles.limitOfProcess(), registry::size);
-    if (config.isMigrated()) {
-      streams.refuseOldBuilds();
-    }
     Parameters parameters = new Parameters();
     VoteChannels channels = new VoteChannels(addresses, identity, key);
     RaftRpcFactory.set(parameters, registry, channels);

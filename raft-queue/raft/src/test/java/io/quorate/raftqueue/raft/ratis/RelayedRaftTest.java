@@ -69,7 +69,7 @@ class RelayedRaftTest {
       Runnable open =
           () -> {
             try {
-              LeaderStream.open(route, KEY, false, "replies", null).close();
+              LeaderStream.open(route, KEY, "replies", null).close();
             } catch (IOException e) {
               failure.complete(e);
             }

@@ -10,7 +10,6 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.SetHadConsumer;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.Remnant;
-import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.consumers.FrontendSession;
@@ -234,9 +233,7 @@ public final class QueueDeletion {
 
   private void close(Disposal.Builder disposal, CloseQueue.Builder close) {
     requester = disposal.hasUser() ? disposal.getUser() : null;
-    if (definitions.level() >= Release.LEVEL_4) {
-      close.setDisposal(disposal);
-    }
+    close.setDisposal(disposal);
     closing = true;
     createIfMissing();
     context.append(Operation.newBuilder().setCloseQueue(close.setQueueId(queue.id())));

@@ -1,6 +1,5 @@
 package io.quorate.raftqueue.queue.leader.streams;
 
-import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.stream.Segment;
 import io.quorate.raftqueue.stream.StreamState;
 import io.quorate.raftqueue.stream.Surplus;
@@ -56,8 +55,6 @@ final class SplitSearch {
     StreamState stream = leader.stream();
     if (stream == null || !surplus.segment().equals(stream.firstClosed())) {
       end();
-    } else if (leader.context.definitions().level() < Release.LEVEL_4) {
-      retryLater();
     } else {
       leader.context.split(
           leader.id(),

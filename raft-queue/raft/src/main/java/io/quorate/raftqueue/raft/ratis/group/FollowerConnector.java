@@ -68,8 +68,7 @@ final class FollowerConnector {
 
   /** Any thread. */
   LeaderStream open(String thread, LeaderStream.Listener listener) throws IOException {
-    return LeaderStream.open(
-        addresses.route(follower), config.key(), config.excludesOldBuilds(), thread, listener);
+    return LeaderStream.open(addresses.route(follower), config.key(), thread, listener);
   }
 
   /** Returns whether another node than the follower has replied. Any thread. */

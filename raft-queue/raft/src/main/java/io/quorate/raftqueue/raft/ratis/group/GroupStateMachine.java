@@ -282,7 +282,7 @@ public final class GroupStateMachine extends BaseStateMachine {
    * entries that this replica has. A new leader has not committed its last entries yet, and names
    * them in its first request.
    */
-  static long lastIndexNamedBy(AppendEntriesRequestProto request) {
+  private static long lastIndexNamedBy(AppendEntriesRequestProto request) {
     long index = request.hasPreviousLog() ? request.getPreviousLog().getIndex() : -1;
     for (int i = 0; i < request.getCommitInfosCount(); i++) {
       index = Math.max(index, request.getCommitInfos(i).getCommitIndex());

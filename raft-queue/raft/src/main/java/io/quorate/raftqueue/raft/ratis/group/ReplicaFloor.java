@@ -37,9 +37,6 @@ public final class ReplicaFloor {
   /** Whether the replica has had an entry. It is never blank again then, which saves a look. */
   private volatile boolean hasHadEntry;
 
-  /** The term of the latest leader that names no floor, and the last index that it has named. */
-  private Position implied = Floor.NO_ENTRY;
-
   ReplicaFloor(RatisGroup group) {
     this.group = group;
     this.survey = new LogSurvey(group, latest -> change(now -> now.afterReports(latest)));
@@ -82,40 +79,18 @@ public final class ReplicaFloor {
       return;
     }
     Position named = FloorFields.named(request);
-    if (named != null) {
-      fillFrom(named);
-      return;
-    }
-    // A leader of release 0.3.0 names no floor. It sends the first entry when the others have
-    // confirmed it, and its appends say how far it is.
-    imply(Floor.entry(request.getLeaderTerm(), GroupStateMachine.lastIndexNamedBy(request)));
-    if (request.getEntriesCount() > 0 && request.getEntries(0).getIndex() == 0) {
-      fillFrom(implied(request.getLeaderTerm()));
-    }
-  }
-
-  /** Ratis has accepted a leader's snapshot, and is about to install it. */
-  void onSnapshot(long leaderTerm, TermIndex last) throws IOException {
-    Position named = isBlank() ? implied(leaderTerm) : Floor.NO_ENTRY;
-    store(now -> now.raisedTo(named).raisedTo(FloorFiles.position(last)));
-  }
-
-  private synchronized void imply(Position named) {
-    implied = named.compareTo(implied) > 0 ? named : implied;
-  }
-
-  private synchronized Position implied(long leaderTerm) {
-    return implied.term() == leaderTerm ? implied : Floor.NO_ENTRY;
-  }
-
-  private void fillFrom(Position named) throws IOException {
-    if (!named.equals(Floor.NO_ENTRY)) {
+    if (named != null && !named.equals(Floor.NO_ENTRY)) {
       LOG.info(
           "{}: the replica is empty, and votes only for nodes that have entry {}",
           ClusterStatus.Group.name(group.id()),
           named.index());
       store(now -> now.raisedTo(named));
     }
+  }
+
+  /** Ratis has accepted a leader's snapshot, and is about to install it. */
+  void onSnapshot(TermIndex last) throws IOException {
+    store(now -> now.raisedTo(FloorFiles.position(last)));
   }
 
   /** Tells the leader whether a replica that asks for the first entry is blank. */

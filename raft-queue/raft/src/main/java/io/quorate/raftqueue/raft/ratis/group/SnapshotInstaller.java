@@ -153,7 +153,7 @@ public final class SnapshotInstaller {
     if (request.getSnapshotChunk().getFileChunksCount() == 0) {
       snapshots.receiveCopy(request.getSnapshotChunk());
     }
-    group.floor().onSnapshot(request.getLeaderTerm(), last);
+    group.floor().onSnapshot(last);
     isRestoring = true;
     installed = last;
     unread = request;

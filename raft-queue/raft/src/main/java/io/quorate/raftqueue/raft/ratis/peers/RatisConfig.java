@@ -2,7 +2,6 @@ package io.quorate.raftqueue.raft.ratis.peers;
 
 import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.raft.RequestGuard;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Supplier;
@@ -31,9 +30,6 @@ public record RatisConfig(
     @Nullable ClusterKey key,
     Limits limits,
     RequestGuard guard) {
-
-  /** A file beside the groups of a node whose data came from the build of commit 28e447d. */
-  public static final String MIGRATED_FILE = "migrated";
 
   public RatisConfig {
     peers = List.copyOf(peers);
@@ -69,19 +65,6 @@ public record RatisConfig(
             () ->
                 new IllegalArgumentException(
                     "unknown node " + node + ": expected one of " + peers));
-  }
-
-  /** Returns whether other members may still run a build that has other formats of entries. */
-  public boolean isMigrated() {
-    return Files.exists(dataDirectory.resolve(MIGRATED_FILE));
-  }
-
-  /**
-   * Returns whether this node opens streams that release 0.1.0 and earlier builds do not accept. A
-   * cluster with an id has no such member, but it may have migrated members, which accept no other.
-   */
-  public boolean excludesOldBuilds() {
-    return !clusterId.get().isEmpty() || isMigrated();
   }
 
   /** Returns where this node listens. */

@@ -75,24 +75,16 @@ public final class LeaderStream implements AutoCloseable {
   public static LeaderStream open(
       InetSocketAddress address, @Nullable ClusterKey key, String name, Listener listener)
       throws IOException {
-    return open(
-        Route.direct(address.getHostString(), address.getPort()), key, false, name, listener);
+    return open(Route.direct(address.getHostString(), address.getPort()), key, name, listener);
   }
 
   /**
    * Connects to a follower and starts to read replies.
    *
    * @param route closes the stream when another route replaces it
-   * @param excludesOldBuilds whether a follower of release 0.1.0 or earlier must not understand it
    */
   public static LeaderStream open(
-      Route route,
-      @Nullable ClusterKey key,
-      boolean excludesOldBuilds,
-      String name,
-      Listener listener)
-      throws IOException {
-    String magic = excludesOldBuilds ? StreamProtocol.MAGIC_2 : StreamProtocol.MAGIC;
+      Route route, @Nullable ClusterKey key, String name, Listener listener) throws IOException {
     SocketChannel channel = SocketChannel.open();
     LeaderStream stream;
     try {
@@ -100,7 +92,7 @@ public final class LeaderStream implements AutoCloseable {
       channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
       channel.socket().connect(route.resolve(), CONNECT_TIMEOUT_MS);
       stream = new LeaderStream(route.enter(channel, key), listener);
-      writeFully(stream.connection, StandardCharsets.ISO_8859_1.encode(magic));
+      writeFully(stream.connection, StandardCharsets.ISO_8859_1.encode(StreamProtocol.MAGIC));
     } catch (IOException | RuntimeException e) {
       channel.close();
       throw e;

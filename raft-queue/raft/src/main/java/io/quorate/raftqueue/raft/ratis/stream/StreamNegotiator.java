@@ -8,7 +8,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;
@@ -63,7 +62,7 @@ public final class StreamNegotiator
     Supplier<ChannelHandler> follower =
         () -> new FollowerStream(service, maxFrameBytes, snapshotExecutor, streams);
     this.protocols.put(StreamProtocol.MAGIC, follower);
-    this.protocols.put(StreamProtocol.MAGIC_2, follower);
+    this.protocols.put(StreamProtocol.FOUNDING_MAGIC, follower);
     this.key = key;
     if (key != null) {
       key.onRevocation(() -> encrypted.forEach(StreamNegotiator::abort));
@@ -99,12 +98,6 @@ public final class StreamNegotiator
    */
   public void fitTo(int fileHandles, IntSupplier groups) {
     unknown.fitTo(fileHandles, groups);
-  }
-
-  /** From now on closes the streams that a leader of release 0.1.0 or earlier opens. */
-  public void refuseOldBuilds() {
-    AtomicBoolean isReported = new AtomicBoolean();
-    protocols.put(StreamProtocol.MAGIC, () -> new OldStream(isReported));
   }
 
   @Override

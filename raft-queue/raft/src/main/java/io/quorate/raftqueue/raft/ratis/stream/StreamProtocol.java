@@ -16,13 +16,12 @@ final class StreamProtocol {
    * The first bytes of a stream. They differ from those of an HTTP/2 connection, "PRI". The last
    * byte is the protocol version.
    */
-  static final String MAGIC = "quorate\1";
+  static final String MAGIC = "quorate\3";
 
   /**
-   * Other first bytes of the same protocol, which release 0.1.0 and earlier builds do not know.
-   * They keep a migrated node apart from a node with the old formats (decision 0066).
+   * Release 0.4.0 begins the same protocol with these bytes while it knows no id of its cluster.
    */
-  static final String MAGIC_2 = "quorate\3";
+  static final String FOUNDING_MAGIC = "quorate\1";
 
   /** Bytes of a frame before the payload. */
   static final int HEADER = 5;

@@ -440,22 +440,6 @@ class ScriptedLeaderTest {
     assertThat(files.resolve(FloorFiles.FIRM)).doesNotExist();
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void aLeaderOfTheLastReleaseImpliesTheFloor(boolean sendsSnapshot) throws Exception {
-    restartEmpty();
-    receive(heartbeat(2, 200));
-
-    if (sendsSnapshot) {
-      install(2, 9, members(2, 6, THREE));
-    } else {
-      append(2, 0, members(1, 0, THREE));
-    }
-
-    assertThat(admits(vote(2, 199))).isFalse();
-    assertThat(admits(vote(2, 200))).isTrue();
-  }
-
   /** The replica has followed node 2 in term 3, and then a deposed leader reaches it first. */
   @Test
   void aHalfFilledReplicaKeepsItsFloorThroughARestart() throws Exception {
