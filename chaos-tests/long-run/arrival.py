@@ -1,4 +1,4 @@
-"""The parts in which the team installs release 0.3.0 and leaves RabbitMQ."""
+"""The parts in which the team installs release 0.4.0 and leaves RabbitMQ."""
 
 import packages
 import rabbitmq
@@ -17,13 +17,13 @@ def install(life: Life) -> None:
     life.certificates.make_authority()
     servers = [life.cluster.boot_new_server(number) for number in FOUNDERS]
     for server in servers:
-        packages.install_earlier(server, life.certificates, {
+        packages.install_node(server, "earlier", life.certificates, {
             "cluster.name": "production",
             "cluster.nodes": ",".join(f"{number}@{address(number)}:6671" for number in FOUNDERS),
             "node.id": str(server.number),
             "bind.host": server.address,
             "bridge.allow": ",".join(f"{rabbitmq.HOST}:{rabbitmq.PORTS[port]}" for port in ("management", "amqp", "mqtt")),
-        })
+        }, has_cache=False)
     servers[0].run(quote("install", "(umask 077 && /opt/quorate/bin/quorate cluster key > /etc/quorate/cluster.pem)"))
     for server in servers[1:]:
         packages.copy_key(servers[0], server)

@@ -63,7 +63,7 @@ def replace_server(life: Life, number: int, before_start: Callable[[], None]) ->
     with life.cluster.begin(quote("operations", "quorate node replace 2", {" 2": f" {number}"})) as replacement:
         replacement.await_output("is to be replaced", 60)
         server = life.cluster.boot_new_server(number)
-        packages.install_current(server, life.certificates, veteran.read_settings() | {"node.id": str(number), "bind.host": server.address}, has_cache=True)
+        packages.install_node(server, "current", life.certificates, veteran.read_settings() | {"node.id": str(number), "bind.host": server.address}, has_cache=True)
         packages.copy_key(veteran, server)
         before_start()
         LOG.info("the new server %d starts its node", number)

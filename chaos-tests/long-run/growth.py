@@ -30,7 +30,7 @@ def add_node(life: Life, number: int) -> None:
     LOG.info("server %d joins", number)
     veteran, server = life.cluster.server(life.cluster.veteran), life.cluster.boot_new_server(number)
     settings = {name: value for name, value in veteran.read_settings().items() if name not in ("node.id", "cluster.nodes")}
-    packages.install_current(server, life.certificates, settings | {"cluster.join": f"{veteran.address}:6671", "bind.host": server.address}, has_cache=False)
+    packages.install_node(server, "current", life.certificates, settings | {"cluster.join": f"{veteran.address}:6671", "bind.host": server.address}, has_cache=False)
     packages.copy_key(veteran, server)
     life.state.servers.append(server.name)
     packages.start_node(server)

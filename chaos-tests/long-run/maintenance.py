@@ -44,12 +44,10 @@ def upgrade_node(life: Life, server: Server) -> None:
 
 
 def restart(life: Life) -> None:
-    """The restart closes the port without TLS, ends the permission to reach RabbitMQ, and lets the nodes read their certificates themselves."""
+    """The restart closes the port without TLS, and ends the permission to reach RabbitMQ."""
     for server in life.cluster.servers():
-        packages.install_certificate(server)
         settings = {name: value for name, value in server.read_settings().items() if name != "bridge.allow"}
-        server.write_settings(settings | packages.FILES_FOR_TLS | {"amqp.plain": "false"})
-        server.run(f"rm -f {packages.DROP_IN}; systemctl daemon-reload")
+        server.write_settings(settings | {"amqp.plain": "false"})
     order = life.dice.sample(FOUNDERS, 3)
     command = f"{quote('operations', 'quorate cluster restart')} {' '.join(map(str, order))}"
     with life.applications.waiting_exports(), life.cluster.begin(command) as guide:

@@ -7,9 +7,6 @@ from manual import quote
 from servers import Server
 
 FILES_FOR_TLS = {"tls.certificate": "/etc/quorate/server.pem", "tls.key": "/etc/quorate/server.key"}
-# The dynamic user of release 0.3.0 can read no private key in /etc, so systemd passes it copies.
-CREDENTIALS_FOR_TLS = {"tls.certificate": "/run/credentials/quorate.service/server.pem", "tls.key": "/run/credentials/quorate.service/server.key"}
-DROP_IN = "/etc/systemd/system/quorate.service.d/credentials.conf"
 
 
 def mount_disk(server: Server, directory: str) -> None:
@@ -26,23 +23,11 @@ def install_certificate(server: Server) -> None:
     server.run(f"cd /tls/{server.number}; " + quote("install", "install -m 640 -g quorate server.pem server.key /etc/quorate/"))
 
 
-def install_earlier(server: Server, certificates: Certificates, settings: dict[str, str]) -> None:
+def install_node(server: Server, release: str, certificates: Certificates, settings: dict[str, str], has_cache: bool) -> None:
     """With a configuration and without a key, the package starts no node."""
-    server.run("install -d -m 700 /var/lib/private")
-    mount_disk(server, "/var/lib/private/quorate")
-    server.write_settings(settings | CREDENTIALS_FOR_TLS)
-    install_package(server, "earlier", has_cache=False)
-    certificates.issue(server.number)
-    server.run(f"""install -m 600 /tls/{server.number}/server.{{pem,key}} /etc/quorate/
-        install -D -m 644 /dev/null {DROP_IN}
-        printf '%s\\n' '[Service]' LoadCredential=server.{{pem:/etc/quorate/server.pem,key:/etc/quorate/server.key}} >{DROP_IN}
-        systemctl daemon-reload""")
-
-
-def install_current(server: Server, certificates: Certificates, settings: dict[str, str], has_cache: bool) -> None:
     mount_disk(server, "/var/lib/quorate")
     server.write_settings(settings | FILES_FOR_TLS)
-    install_package(server, "current", has_cache)
+    install_package(server, release, has_cache)
     certificates.issue(server.number)
     install_certificate(server)
 

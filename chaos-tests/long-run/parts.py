@@ -29,7 +29,7 @@ NO_CONSUMER = "fast:QuorateQueueWithoutConsumers"
 FLOODED = ("fast:QuorateDiskFullSoon", "fast:QuorateOverloaded")
 
 PARTS = [
-    Part("install", arrival.install, "three servers get release 0.3.0, with TLS and the checklist"),
+    Part("install", arrival.install, "three servers get release 0.4.0, with TLS and the checklist"),
     Part("migration", arrival.migrate, "the applications move from RabbitMQ 3.13"),
     Part("upgrade", maintenance.upgrade, "a rolling upgrade to this release", tolerated=(*STARTING, NO_SPARE, "fast:QuorateOverloaded")),
     Part("restart", maintenance.restart, "a rolling restart with new settings", tolerated=(*STARTING, NO_SPARE)),
