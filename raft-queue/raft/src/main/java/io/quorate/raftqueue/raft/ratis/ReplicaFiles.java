@@ -6,6 +6,7 @@ import io.quorate.raftqueue.raft.ReplicaSummary;
 import io.quorate.raftqueue.raft.election.Floor;
 import io.quorate.raftqueue.raft.ratis.group.RatisGroup;
 import io.quorate.raftqueue.raft.ratis.group.RatisProperties;
+import io.quorate.raftqueue.raft.ratis.legacy.LostLogFile;
 import io.quorate.raftqueue.raft.ratis.storage.CopiedSnapshot;
 import io.quorate.raftqueue.raft.ratis.storage.FloorFiles;
 import io.quorate.raftqueue.raft.ratis.storage.OpenSegment;
@@ -62,7 +63,7 @@ final class ReplicaFiles {
   /** Removes what a crash has left in the log. Call before anything reads it. */
   void repair() throws IOException {
     new VoteFiles(log).restore();
-    floors.migrate(log);
+    LostLogFile.migrate(floors, log);
     OpenSegment.cut(log);
     SpareSegments.clear(log);
     restoreSnapshotDirectory();
@@ -113,7 +114,7 @@ final class ReplicaFiles {
       return;
     }
     new VoteFiles(log).restore();
-    floors.migrate(log);
+    LostLogFile.migrate(floors, log);
     floors.write(Floor.afterRecovery(needed));
     deleteFetched();
     DurableFiles.forceDirectory(directory);

@@ -14,8 +14,7 @@ import java.util.stream.Stream;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * Stores the {@link Floor} of a replica. Each of its two entries has the file and the format that
- * release 0.3.0 obeys after a rollback. Not thread-safe.
+ * Stores the {@link Floor} of a replica. Each of its two entries has a file. Not thread-safe.
  *
  * @param directory of the group
  */
@@ -26,9 +25,6 @@ public record FloorFiles(Path directory) {
 
   /** Has the term and the index of the entry in doubt, and then the former voters. */
   public static final String IN_DOUBT = "cut-log";
-
-  /** Releases up to 0.3.0 wrote the index there that the log of an emptied member must reach. */
-  public static final String EARLIER = "lost-log";
 
   public static Position position(TermIndex entry) {
     return Floor.entry(entry.getTerm(), entry.getIndex());
@@ -48,7 +44,7 @@ public record FloorFiles(Path directory) {
   }
 
   /** Returns the numbers in a file; none if it does not exist. */
-  private List<Long> numbers(String name, int least, String expected) throws IOException {
+  public List<Long> numbers(String name, int least, String expected) throws IOException {
     Path file = directory.resolve(name);
     if (!Files.exists(file)) {
       return List.of();
@@ -79,19 +75,6 @@ public record FloorFiles(Path directory) {
       nodes.forEach(node -> text.append(' ').append(node));
       DurableFiles.write(file, text.toString());
     } else if (Files.deleteIfExists(file)) {
-      DurableFiles.forceDirectory(directory);
-    }
-  }
-
-  /**
-   * Turns the file {@link #EARLIER} into a firm entry. That file has no term, but the leader that
-   * named its index had at most the stored one.
-   */
-  public void migrate(Path logDirectory) throws IOException {
-    List<Long> index = numbers(EARLIER, 1, "an index");
-    if (!index.isEmpty()) {
-      write(read().raisedTo(Floor.entry(VoteFiles.storedTerm(logDirectory), index.get(0))));
-      Files.delete(directory.resolve(EARLIER));
       DurableFiles.forceDirectory(directory);
     }
   }

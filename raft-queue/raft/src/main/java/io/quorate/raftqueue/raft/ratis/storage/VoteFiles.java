@@ -66,7 +66,7 @@ public final class VoteFiles {
     DurableFiles.write(directory.resolve(VOTE), "term=" + term + "\nvotedFor=\n");
   }
 
-  static long storedTerm(Path directory) throws IOException {
+  public static long storedTerm(Path directory) throws IOException {
     Path file = directory.resolve(VOTE);
     Properties stored = new Properties();
     if (Files.exists(file)) {

@@ -17,6 +17,7 @@ import io.quorate.raftqueue.raft.ratis.UnknownCandidates;
 import io.quorate.raftqueue.raft.ratis.appends.FloorFields;
 import io.quorate.raftqueue.raft.ratis.appends.LogInvariants;
 import io.quorate.raftqueue.raft.ratis.internals.RatisInternals;
+import io.quorate.raftqueue.raft.ratis.legacy.LostLogFile;
 import io.quorate.raftqueue.raft.ratis.peers.PeerAddresses;
 import io.quorate.raftqueue.raft.ratis.peers.RaftIdentity;
 import io.quorate.raftqueue.raft.ratis.storage.DiscardedLog;
@@ -531,16 +532,16 @@ class ScriptedLeaderTest {
   }
 
   @Test
-  void theFileOfAnEmptiedMemberOfTheLastReleaseBecomesAFloor() throws Exception {
+  void theFileOfAnEmptiedMemberOfAnEarlierReleaseBecomesAFloor() throws Exception {
     cluster.stop(1);
-    Files.writeString(files.resolve(FloorFiles.EARLIER), "200");
+    Files.writeString(files.resolve(LostLogFile.NAME), "200");
 
     start();
 
     assertThat(admits(vote(1, 199))).isFalse();
     assertThat(admits(vote(1, 200))).isTrue();
     assertThat(files.resolve(FloorFiles.FIRM)).hasContent("1 200");
-    assertThat(files.resolve(FloorFiles.EARLIER)).doesNotExist();
+    assertThat(files.resolve(LostLogFile.NAME)).doesNotExist();
   }
 
   private boolean admits(RequestVoteRequestProto vote) {

@@ -1,0 +1,8 @@
+/**
+ * Converts the files of a replica that only earlier releases wrote. Only the start of a replica
+ * uses it. Depends on {@code raft.ratis.storage}, {@code raft.election} and {@code api.system}.
+ */
+@NullMarked
+package io.quorate.raftqueue.raft.ratis.legacy;
+
+import org.jspecify.annotations.NullMarked;
