@@ -88,7 +88,7 @@ final class Will {
             message.properties().number(Property.WILL_DELAY_INTERVAL, 0), sessionExpirySeconds);
   }
 
-  /** Release 0.1.0 takes a queue with the plain client id for that of a will with a delay. */
+  /** In stored data, a queue with the plain client id is that of a will with a delay. */
   static String queueName(String clientId, boolean hasDelay) {
     if (!hasDelay) {
       return PREFIX + clientId + NO_DELAY;

@@ -95,7 +95,7 @@ final class Leftovers {
             + " Delete it in Quorate");
     obstacles.refuse(
         lacksLedger ? found.unknown : List.of(),
-        "perhaps left by a migration of release 0.2.0, and deleted in"
+        "perhaps left by an earlier migration, and deleted in"
             + " RabbitMQ since. It would be in force again. Delete it in Quorate, unless you need it");
     return found;
   }

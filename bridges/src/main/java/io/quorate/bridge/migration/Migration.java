@@ -32,7 +32,7 @@ record Migration(
     Terms terms) {
 
   /**
-   * What the start has found and was told. A migration of release 0.2.0 has none of it.
+   * What the start has found and was told. A migration from level 2 has none of it.
    *
    * @param leavesStreams whether the operator has accepted that the messages of streams stay
    * @param amqp10Queues a regular expression; empty for no queue
@@ -120,7 +120,7 @@ record Migration(
     return startedAtMs == earlier.startedAtMs && rabbit.equals(earlier.rabbit);
   }
 
-  /** Stores another parameter of the migration. Release 0.2.0 keeps it without reading it. */
+  /** Stores another parameter of the migration. */
   static CatalogChange put(String name, Object value) {
     return new CatalogChange.PutParameter(
         new ParameterDefinition(

@@ -191,7 +191,7 @@ final class Mirror {
     return binding.toQueue() && binding.destination().equals(queue.name());
   }
 
-  /** Release 0.2.0 gave twins to auto-delete queues too. Such a queue keeps the one that it has. */
+  /** An auto-delete queue can have a twin from level 2, and keeps it. */
   private static boolean needsTwin(Queue queue, View to) {
     return queue.isTemporary()
         || (queue.autoDelete()

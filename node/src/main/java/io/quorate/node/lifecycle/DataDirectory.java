@@ -187,7 +187,7 @@ public final class DataDirectory implements AutoCloseable {
           "data.dir %s belongs to node %s of cluster '%s'; this is node %d of cluster '%s'"
               .formatted(directory, itsNode, itsCluster, node, cluster));
     }
-    if (!identity.containsKey(ID)) { // written before release 0.1.0
+    if (!identity.containsKey(ID)) { // the oldest directories have none
       identity.setProperty(ID, UUID.randomUUID().toString());
       write(file, identity);
     }

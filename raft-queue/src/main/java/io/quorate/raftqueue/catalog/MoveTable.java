@@ -152,7 +152,7 @@ final class MoveTable {
       return refuse(queue, "cannot move now: %d queues are moving".formatted(underWay.size()));
     }
     long number = Math.max(index, placedBy(start.id()) + 1);
-    // A replica of release 0.2.0 does not read the field, and all must have the same state.
+    // Below level 3 replicas did not read the field, and all must have the same state.
     boolean isByOperator = start.isByOperator() && membership.level() >= Release.LEVEL_3;
     underWay.put(
         start.id(),

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param bindingProblems why a binding is invalid, by the routing type of its source exchange. Only
  *     apply knows which type the exchange has by then
  * @param extraQueues by how many queues a declaration may exceed the limit of its virtual host
- * @param isOfLevel1 whether a redeclaration must repeat all arguments that release 0.1.0 compares
+ * @param isOfLevel1 whether a redeclaration must repeat all arguments that level 1 compares
  * @param trash null unless the change deletes queues whose messages go to the trash
  */
 record Verdict(

@@ -27,7 +27,6 @@ public record NodeAlarms(Set<Alarm> kinds, Set<Integer> shardsWithoutRoom) {
     return new NodeAlarms(kinds, Set.copyOf(ping.getShardsWithoutRoomList()));
   }
 
-  /** Release 0.1.0 skips the shards, and so blocks all its publishers. */
   public Ping toPing() {
     return Ping.newBuilder()
         .setDiskAlarm(kinds.contains(Alarm.DISK))

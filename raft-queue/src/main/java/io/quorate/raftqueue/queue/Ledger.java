@@ -12,7 +12,7 @@ import java.util.Map;
  *
  * <p>Invariant: entered = left + the messages in the queues. The counts are a part of the
  * replicated state, so a failover or a restart changes none. They are not in the digest, since a
- * replica that has read a snapshot of release 0.1.0 begins to count there.
+ * replica that has read a snapshot without them begins to count there.
  */
 @SuppressWarnings("EnumOrdinal") // apply counts each message, and an array needs no boxing
 public final class Ledger {
@@ -148,7 +148,7 @@ public final class Ledger {
   }
 
   /**
-   * @param record empty in a snapshot of release 0.1.0
+   * @param record empty in the oldest snapshots
    * @param messages in the queues of the snapshot
    */
   void restore(Map<String, Long> record, long messages) {

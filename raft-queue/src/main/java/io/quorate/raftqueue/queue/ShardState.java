@@ -198,7 +198,7 @@ public final class ShardState {
     return level;
   }
 
-  /** Whether failures and annotations are kept: replicas of release 0.1.0 would not keep them. */
+  /** Whether failures and annotations are kept, which they were not at level 1. */
   public boolean keepsFeedback() {
     return level >= Release.LEVEL_2;
   }

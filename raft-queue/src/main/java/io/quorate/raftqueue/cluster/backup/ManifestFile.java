@@ -48,7 +48,7 @@ final class ManifestFile {
 
   static BackupManifest parse(byte[] content, Path file) throws IOException {
     String text = new String(content, StandardCharsets.UTF_8).replace("\r\n", "\n");
-    // Releases up to 0.2.0 wrote no checksum. An unknown field in their manifests is damage.
+    // The oldest manifests have no checksum. An unknown field in one of them is damage.
     boolean hasChecksum = text.startsWith(CHECKSUM);
     BackupManifest.Builder manifest = BackupManifest.newBuilder();
     try {

@@ -106,7 +106,7 @@ public record ClusterJoin(String cluster, String directory, int node, String hos
   /**
    * Asks a node for the members of its cluster, and changes nothing.
    *
-   * @return version 0 if it has not founded one yet; null if it does not tell, like release 0.2.0
+   * @return version 0 if it has not founded one yet; null if it does not tell
    */
   public static @Nullable Membership askMembers(
       String cluster, String address, SettingValues settings) throws IOException {

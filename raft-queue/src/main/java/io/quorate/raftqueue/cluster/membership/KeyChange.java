@@ -34,7 +34,7 @@ public final class KeyChange implements Problem.Source {
   private static final long REPORT_LIFE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * @param keys that a node accepts, its own first; none from release 0.2.0
+   * @param keys that a node accepts, its own first
    */
   private record Report(List<String> keys, long receivedNanos) {}
 

@@ -30,7 +30,7 @@ public final class RecoveryRecord {
 
   static final String FILE = "recovery";
 
-  /** Release 0.3.0 reads this file too, and so refuses the lost nodes after a rollback. */
+  /** Has the lost nodes of all recoveries that this node has applied. */
   private static final String LOST_FILE = "lost-nodes";
 
   private final Path dataDir;
@@ -63,7 +63,7 @@ public final class RecoveryRecord {
             : Set.of();
     lost = union(storedLost, stored.getPlan().getLostList());
     Membership known = Members.read(dataDir);
-    // Release 0.3.0 stored the lost nodes first, and may not have finished its recovery.
+    // Old data can have lost nodes without a plan, from a recovery that was not finished.
     order = union(union(named, stored.getOrderList()), storedLost);
     order.removeIf(node -> isSettled(node, known.nodes().get(node)));
   }

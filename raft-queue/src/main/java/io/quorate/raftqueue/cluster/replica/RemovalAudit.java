@@ -46,7 +46,7 @@ record RemovalAudit(LocalCatalog catalog) {
         "%s: %s messages of %s".formatted(causeOf(disposal, queue), messages, place));
   }
 
-  /** A node of release 0.3.0 names no user in its purges. */
+  /** A purge always has a requester, but the request need not name it. */
   private static String userOf(@Nullable Disposal disposal) {
     if (disposal != null && disposal.hasUser()) {
       return disposal.getUser();

@@ -65,7 +65,7 @@ public final class MessageStore {
 
   /**
    * From now on, one record has many of the messages that queues share. Until then each has its own
-   * record, which takes memory, but is what release 0.3.0 can read.
+   * record, which takes memory, but is the layout of snapshots below level 4.
    */
   public void shareRecords() {
     writer.sharesRecords = true;

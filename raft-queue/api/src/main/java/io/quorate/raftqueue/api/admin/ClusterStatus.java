@@ -41,7 +41,7 @@ public interface ClusterStatus {
     return "";
   }
 
-  /** The forecasts for the disks, by node. An unreachable node and one of 0.3.0 have none. */
+  /** The forecasts for the disks, by node. An unreachable node has none. */
   default List<DiskForecast> disks() {
     return List.of();
   }

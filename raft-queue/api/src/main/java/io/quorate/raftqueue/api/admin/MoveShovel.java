@@ -40,7 +40,7 @@ public final class MoveShovel {
             Map.entry("dest-predeclared", true)));
   }
 
-  /** Whether a shovel has exactly this name and this value, as those of release 0.2.0 do too. */
+  /** Whether a shovel has exactly this name and this value, as those from below level 3 do too. */
   public static boolean isOne(ParameterDefinition shovel) {
     if (shovel.value() instanceof Map<?, ?> keys
         && keys.get("src-queue") instanceof String from

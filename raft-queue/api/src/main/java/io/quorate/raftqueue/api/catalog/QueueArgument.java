@@ -252,7 +252,7 @@ public enum QueueArgument {
   public boolean isCompared(QueueType type) {
     return switch (this) {
       case CONSUMER_TIMEOUT -> false;
-      // Programs for release 0.1.0 or RabbitMQ's plugin can differ in them.
+      // Programs for RabbitMQ's plugin can differ in them.
       case DEDUPLICATION, DEDUPLICATION_HEADER, CACHE_SIZE, CACHE_TTL -> false;
       case MAX_IN_MEMORY_LENGTH, MAX_IN_MEMORY_BYTES -> type == QueueType.QUORUM;
       case MAX_PRIORITY, MODE, VERSION -> type == QueueType.CLASSIC;
@@ -260,7 +260,7 @@ public enum QueueArgument {
     };
   }
 
-  /** Release 0.1.0 has stored it without a meaning, and has not compared it. */
+  /** Whether level 1 has stored it without a meaning, and has not compared it. */
   public boolean wasIgnored() {
     return switch (this) {
       case MAX_DELIVERY_RATE, DEDUPLICATION, DEDUPLICATION_HEADER, CACHE_SIZE, CACHE_TTL -> true;

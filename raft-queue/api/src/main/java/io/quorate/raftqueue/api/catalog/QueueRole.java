@@ -23,7 +23,7 @@ import java.util.Set;
  * a {@link Rule} instead of listing roles.
  *
  * <p>The role follows from the name together with the arguments. That holds for the queues that
- * release 0.1.0 has stored too, and a user's queue with a similar name stays an ordinary one.
+ * were stored at level 1 too, and a user's queue with a similar name stays an ordinary one.
  */
 public enum QueueRole {
   /** A client or an operator has declared it for the messages of applications. */

@@ -144,7 +144,7 @@ public record QueueSettings(
             ? Objects.requireNonNullElse(
                 text.apply(QueueArgument.DEDUPLICATION_HEADER), KeyHeaders.DEDUPLICATION)
             : null,
-        // Release 0.1.0 has stored any value.
+        // A queue from level 1 can have any value.
         KeyHeaders.number(value.apply(QueueArgument.CACHE_SIZE), KeyHeaders.MAX_KEYS),
         KeyHeaders.number(value.apply(QueueArgument.CACHE_TTL), QueueArgument.MAX_MILLIS));
   }

@@ -10,7 +10,7 @@ public final class ReleaseException extends IllegalStateException {
 
   /**
    * @param level of the cluster
-   * @param needed the release to start instead, such as {@code release 0.2.0}
+   * @param needed the release to start instead, such as {@code release 0.4.0}
    */
   public ReleaseException(Release running, int level, String needed) {
     super(

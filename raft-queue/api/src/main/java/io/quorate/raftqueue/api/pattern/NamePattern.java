@@ -61,7 +61,10 @@ public final class NamePattern {
     }
   }
 
-  /** Release 0.1.0 had Java's syntax alone, so that comes first, unless it is surely not meant. */
+  /**
+   * Stored patterns from level 1 have Java's syntax, so that comes first, unless it is surely not
+   * meant.
+   */
   private static BoundedPattern compile(String text) {
     if (PerlSyntax.hasNamedClass(text)) {
       return BoundedPattern.compilePerl(text, MAX_STEPS);

@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param requeued messages a second that consumers have returned
  * @param idleMs for how long a consumer with messages and without a timeout has settled none
  * @param refusing whether a limit refuses further messages
- * @param details null in the reply to a change, in totals, and from a leader of release 0.1.0
+ * @param details null in the reply to a change, and in totals
  * @param isAtUnackedLimit whether messages wait because the shard has no memory for more
- *     unacknowledged ones. False from a leader of release 0.3.0
+ *     unacknowledged ones
  */
 public record QueueStats(
     long ready,

@@ -122,7 +122,7 @@ final class RaftRpcInterceptor implements ServerInterceptor {
     }
     String wrongReceiver = identity.findWrongReceiver(header);
     if (wrongReceiver != null) {
-      // With this status the sender reconnects, also in release 0.1.0, and resolves the name again.
+      // With this status the sender reconnects, and resolves the name again.
       return Status.UNAVAILABLE.withDescription(wrongReceiver);
     }
     RatisGroup group = groups.find(header.getRaftGroupId());

@@ -70,8 +70,9 @@ public final class OutboxLeader extends ScheduledQueue {
   }
 
   /**
-   * Release 0.2.0 has committed messages that fit into no entry together with all their queues. So
-   * a refused message goes to each half of its queues, in turn, since each half carries the body.
+   * An outbox from level 2 can have messages that fit into no entry together with all their queues.
+   * So a refused message goes to each half of its queues, in turn, since each half carries the
+   * body.
    */
   private void sendOrSplit(Operation operation, Consumer<Boolean> done) {
     List<Long> queueIds = operation.getEnqueue().getQueueIdsList();

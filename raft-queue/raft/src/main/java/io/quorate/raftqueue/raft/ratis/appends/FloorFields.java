@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** Carries a {@link Floor} in fields of appends and their replies that Ratis does not define. */
 public final class FloorFields {
 
-  /** Marks the reply of a blank replica without a vote. Releases from 0.3.0 on set it. */
+  /** Marks the reply of a blank replica without a vote. */
   private static final int NO_VOTE = 1900;
 
   /** Marks a reply that asks for the first entry although the replica is not blank. */
@@ -56,7 +56,6 @@ public final class FloorFields {
         .build();
   }
 
-  /** An empty replica of release 0.3.0 always counts as blank. */
   public static boolean isFromBlank(AppendEntriesReplyProto reply) {
     return asksForFirstEntry(reply) && !reply.getUnknownFields().hasField(NOT_BLANK);
   }

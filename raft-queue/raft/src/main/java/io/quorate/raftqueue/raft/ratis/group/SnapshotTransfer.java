@@ -128,10 +128,7 @@ final class SnapshotTransfer {
         .build();
   }
 
-  /**
-   * A follower of release 0.2.0 writes and forces the members with each chunk that has them. The
-   * first and the last are enough.
-   */
+  /** A follower needs the members only with the first chunk and with the last. */
   private static InstallSnapshotRequestProto withoutMembers(InstallSnapshotRequestProto chunk) {
     return chunk.toBuilder().clearLastRaftConfigurationLogEntryProto().build();
   }

@@ -602,8 +602,8 @@ public final class StreamLogAppender extends LogAppenderBase
   }
 
   /**
-   * The heartbeat overtakes entries, so it commits nothing. It names the leader's last entry, as an
-   * emptied follower of release 0.3.0 expects.
+   * The heartbeat overtakes entries, so it commits nothing. It names the leader's last entry, so
+   * that the follower knows how far it is behind.
    */
   @Override
   public void sendSideHeartbeat(LeaderStream side) throws IOException {

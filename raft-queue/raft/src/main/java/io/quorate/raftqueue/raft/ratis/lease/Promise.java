@@ -10,9 +10,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
  * in each append, and the follower states in its reply what it has promised. The leader's lease
  * rests on the stated length, so the nodes need not have equal settings (decision 0072).
  *
- * <p>The length travels in a field that Ratis does not define. Release 0.1.0 ignores it, states
- * nothing, and keeps its minimum election timeout. A second field asks for a nap of {@code
- * GroupSleep}, and grants it.
+ * <p>The length travels in a field that Ratis does not define. A second field asks for a nap of
+ * {@code GroupSleep}, and grants it.
  */
 public final class Promise {
   private static final int FIELD = 1001;
@@ -64,7 +63,7 @@ public final class Promise {
     return reply.toBuilder().setUnknownFields(fields(ms, nap)).build();
   }
 
-  /** Returns what the follower has promised; {@code minMs} for release 0.1.0. */
+  /** Returns what the follower has promised; {@code minMs} if it states nothing. */
   public static int stated(AppendEntriesReplyProto reply, int minMs) {
     return (int) read(reply.getUnknownFields(), minMs);
   }

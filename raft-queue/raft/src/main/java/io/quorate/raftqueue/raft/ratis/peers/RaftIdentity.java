@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftIdentity {
 
-  /** A field that Ratis does not define in the header of a request. Release 0.1.0 ignores it. */
+  /** A field that Ratis does not define in the header of a request. */
   private static final int CLUSTER_ID_FIELD = 1000;
 
   /** Another such field, for the {@link RequestGuard}. */
@@ -78,10 +78,7 @@ public final class RaftIdentity {
     return id.isEmpty() ? 0 : Objects.requireNonNullElse(PeerIds.nodeOf(RaftPeerId.valueOf(id)), 0);
   }
 
-  /**
-   * Returns why a reply is not from the node that was asked, or null if it is. A node of release
-   * 0.1.0 also answers requests that are meant for another node, but it signs with its own number.
-   */
+  /** Returns why a reply is not from the node that was asked, or null if it is. */
   public static @Nullable String findWrongReplier(RaftPeerId asked, RaftRpcReplyProto header) {
     return findWrongNode(asked.toByteString(), header.getReplyId());
   }

@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Removes the log segments that do not fit a snapshot, before a replica starts. A crash during the
- * installation of a snapshot leaves segments that end before it. Releases up to 0.2.0 also left
- * entries that were never committed. Each step can be repeated after a crash.
+ * installation of a snapshot leaves segments that end before it. Data from below level 3 can also
+ * have entries that were never committed. Each step can be repeated after a crash.
  */
 public final class StaleSegments {
   private static final Logger LOG = LoggerFactory.getLogger(StaleSegments.class);
