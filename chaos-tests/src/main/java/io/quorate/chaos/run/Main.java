@@ -291,13 +291,13 @@ public final class Main implements Callable<Integer> {
   }
 
   private List<RunPlan> workloadPlans(long first, Provider chosen) {
-    String faultList = EarlierNames.translate(faults == null ? USUAL_FAULTS : faults);
+    String faultList = faults == null ? USUAL_FAULTS : faults;
     List<Suite> entries = new ArrayList<>();
     if (suite != null) {
       entries.addAll(Suite.named(suite));
     } else {
       Duration time = Duration.ofMinutes(injectsEach ? 0 : 2);
-      for (String name : EarlierNames.translate(workloads).split(",")) {
+      for (String name : workloads.split(",")) {
         if (name.equals("all")) {
           Stream.of(Workloads.values())
               .forEach(one -> entries.add(new Suite(one, faultList, time)));
@@ -354,13 +354,15 @@ public final class Main implements Callable<Integer> {
         || Provider.named(provider) != Provider.PROCESSES;
   }
 
-  /** With options that this workload does not take, its name is one of the {@link EarlierNames}. */
   private Optional<BacklogRun> backlog() {
-    boolean hasOtherOption =
-        hasOptionOfPlans() || faults != null || hasDefaultSettings || from != 1 || recheck != null;
-    return workloads.equals(BacklogRun.NAME) && !hasOtherOption
-        ? Optional.of(BacklogRun.draw(firstSeed(), timeOr(BacklogRun.USUAL_TIME), mutant))
-        : Optional.empty();
+    if (!workloads.equals(BacklogRun.NAME) || recheck != null) {
+      return Optional.empty();
+    }
+    if (hasOptionOfPlans() || faults != null || hasDefaultSettings || from != 1) {
+      throw new IllegalArgumentException(
+          "the workload backlog takes only --seed, --minutes, --mutant, --dist and --output");
+    }
+    return Optional.of(BacklogRun.draw(firstSeed(), timeOr(BacklogRun.USUAL_TIME), mutant));
   }
 
   private Verdict runBacklog(BacklogRun run) throws IOException {

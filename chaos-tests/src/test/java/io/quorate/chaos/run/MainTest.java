@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.quorate.chaos.cluster.Provider;
-import io.quorate.chaos.fault.Fault;
-import io.quorate.chaos.workload.Workloads;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -13,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The runs that options of {@code chaos-tests/run} ask for, those of earlier releases included. */
+/** The runs that options of {@code chaos-tests/run} ask for. */
 class MainTest {
 
   private static List<RunPlan> plans(String line) {
@@ -59,18 +57,6 @@ class MainTest {
   }
 
   @Test
-  void earlierNamesOfWorkloadsAndFaultsWork() {
-    List<RunPlan> plans =
-        plans(
-            "--workload metadata,peek,distant --faults snapshot-leader-killed,snapshot-node-killed,"
-                + "snapshot-partition,snapshot-power-lost");
-    assertThat(plans)
-        .map(RunPlan::workload)
-        .containsExactly(Workloads.CATALOG, Workloads.QUEUE, Workloads.SLOW_CONSUMERS);
-    assertThat(Fault.named(plans.get(0).faultList())).containsExactly(Fault.SNAPSHOT_INTERRUPTED);
-  }
-
-  @Test
   void theCommandOfABacklogRunRepeatsIt() {
     BacklogRun run = Main.backlog("--workload", "backlog", "--minutes", "2.5").orElseThrow();
 
@@ -89,11 +75,10 @@ class MainTest {
   }
 
   @Test
-  void backlogWithFaultsIsTheWorkloadThatEarlierReleasesCalledSo() {
-    String line = "--workload backlog --faults crash";
-
-    assertThat(Main.backlog(line.split(" "))).isEmpty();
-    assertThat(plans(line)).map(RunPlan::workload).containsExactly(Workloads.SLOW_CONSUMERS);
+  void backlogRefusesTheOptionsOfOtherWorkloads() {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> Main.backlog("--workload", "backlog", "--faults", "crash"))
+        .withMessageContaining("takes only --seed");
   }
 
   @Test
