@@ -261,7 +261,7 @@ public final class Configuration {
               Path.of(directory.text),
               environment,
               name -> values.containsKey(Settings.named(name)),
-              DirectoryMark.isUpgraded(dataDirectory));
+              DirectoryMark.isMissing(dataDirectory));
       translation.values().forEach(this::addTranslated);
       warnings.addAll(translation.warnings());
       problems.addAll(translation.problems(this::isInEffect));

@@ -4,7 +4,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The line that a new data directory gets. One from before release 0.3.0 never gets it. */
+/**
+ * The line that a new data directory gets. An existing one never gets it, because its absence tells
+ * that the node may have skipped some backends of rabbitmq.conf.
+ */
 public final class DirectoryMark {
 
   public static final String FILE = "node.properties";
@@ -12,8 +15,8 @@ public final class DirectoryMark {
 
   private DirectoryMark() {}
 
-  /** Whether a release before 0.3.0 has made the directory. */
-  static boolean isUpgraded(Path directory) {
+  /** Whether a node has used the directory, and it lacks the mark. */
+  static boolean isMissing(Path directory) {
     Path file = directory.resolve(FILE);
     try {
       return Files.readAllLines(file).stream().noneMatch(line -> line.startsWith(KEY + "="));

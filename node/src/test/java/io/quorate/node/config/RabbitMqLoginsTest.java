@@ -346,8 +346,8 @@ class RabbitMqLoginsTest {
           DIRECTORY;auth_backends.2 = internal;auth_ldap.queries.tags = []|auth_backends.3 = http|ldap+internal,internal,http
           DIRECTORY|auth_backends.2.authn = internal;auth_backends.2.authz = ldap|ldap+internal,internal+ldap
           """)
-  void anUpgradedNodeAsksNoFurtherBackendUntilItIsTold(String followed, String ignored, String all)
-      throws Exception {
+  void anUpgradedNodeDoesNotStartWithAFurtherBackendUntilItIsTold(
+      String followed, String ignored, String all) throws Exception {
     String whole = followed + ";" + ignored;
     List<String> before = load(followed).describe();
     DataDirectory.open(directory, "a", 1, used -> true).close();
@@ -355,9 +355,12 @@ class RabbitMqLoginsTest {
     assertThat(fresh.describe()).isNotEqualTo(before);
 
     makeDirectoryOfEarlierRelease();
-    Configuration upgraded = load(whole + ";auth_http.other = a");
-    assertThat(upgraded.describe()).isEqualTo(before);
-    assertThat(upgraded.warnings()).anyMatch(line -> line.endsWith("set auth.backends = " + all));
+    assertThat(catchThrowableOfType(ConfigurationException.class, () -> load(whole)).problems())
+        .singleElement()
+        .asString()
+        .contains(ignored.replaceFirst(" = .*", " cannot be ignored"), "give nobody rights")
+        .endsWith("auth.backends = " + all);
+    assertThat(load(followed).describe()).isEqualTo(before);
 
     Configuration told = load(whole, Map.of("QUORATE_AUTH_BACKENDS", all));
     for (String name :
@@ -391,15 +394,12 @@ class RabbitMqLoginsTest {
 
   @ParameterizedTest
   @CsvSource({"3,ssl_options.password", "3,ssl_options.crl_check", "3,other", "1,other"})
-  void anHttpBackendThatCannotBeFollowedIsLeftOut(int place, String key) throws Exception {
-    Configuration loaded =
-        load(
-            "auth_backends.2 = internal;auth_backends.%d = http;auth_http.%s = true"
-                .formatted(place, key));
-    assertThat((Object) loaded.get(Settings.named("auth.backends"))).hasToString("[]");
-    assertThat((Object) loaded.get(Settings.named("auth-http.user-url"))).hasToString("");
-    assertThat(loaded.warnings())
-        .anyMatch(line -> line.contains("is left out") && line.contains(key));
+  void anHttpBackendThatCannotBeFollowedEndsTheStart(int place, String key) {
+    String lines =
+        "auth_backends.2 = internal;auth_backends.%d = http;auth_http.%s = true"
+            .formatted(place, key);
+    assertThat(catchThrowableOfType(ConfigurationException.class, () -> load(lines)).problems())
+        .anyMatch(line -> line.contains(key + " cannot be ignored"));
   }
 
   @Test

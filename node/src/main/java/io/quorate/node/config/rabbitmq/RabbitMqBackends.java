@@ -36,9 +36,8 @@ record RabbitMqBackends(boolean hasOwnUsers, boolean hasOtherUsers, boolean need
   static RabbitMqBackends translate(Translation to) {
     List<Backend> forClients = read(to, "auth_backends");
     List<Backend> forAdmins = read(to, "http_dispatch.auth_backends");
-    if (keepsFormerBackends(to, forClients, forAdmins)) {
-      forClients = findFormer(to, forClients);
-      forAdmins = List.of();
+    if (to.isDirectoryUnmarked()) {
+      refuseSkippedBackends(to, forClients, forAdmins);
     }
     if (forClients.isEmpty() && forAdmins.isEmpty()) {
       return new RabbitMqBackends(true, false, false);
@@ -48,7 +47,7 @@ record RabbitMqBackends(boolean hasOwnUsers, boolean hasOtherUsers, boolean need
     List<Backend> all = Stream.concat(forClients.stream(), forAdmins.stream()).toList();
     Optional<Entry> http = find(all, name -> name.contains(HTTP));
     boolean hasDirectoryRights = find(all, name -> name.endsWith(LDAP)).isPresent();
-    // The other lists work as in release 0.2.0, so that an upgrade gives no user a second password.
+    // The other lists ask the directory only about users who have no password in the cluster.
     boolean isOrdered =
         http.isPresent()
             || !forAdmins.isEmpty()
@@ -93,48 +92,33 @@ record RabbitMqBackends(boolean hasOwnUsers, boolean hasOtherUsers, boolean need
   }
 
   /**
-   * Whether the node asks only the backends that release 0.2.0 took from these lists, so that an
-   * upgrade neither gives rights nor ends the start. Warns about the others if so.
+   * A node whose data directory has no mark used to skip all but the basic backends, if those were
+   * enough to start with. An upgrade must give nobody rights, so the operator has to decide.
    */
-  private static boolean keepsFormerBackends(
+  private static void refuseSkippedBackends(
       Translation to, List<Backend> forClients, List<Backend> forAdmins) {
-    List<Backend> former = findFormer(to, forClients);
-    boolean hasStarted =
-        (forClients.isEmpty() || !former.isEmpty())
-            && (find(former, LDAP::equals).isEmpty() || to.isSet("ldap.roles"));
-    if (!hasStarted || to.isSet("auth.backends") || to.isSet("auth.admin-backends")) {
-      return false;
-    }
-    List<String> reasons = List.of();
-    Optional<Entry> http = find(forClients, name -> name.contains(HTTP));
-    if (to.isUpgraded()) {
-      reasons =
-          List.of(
-              "an upgrade must give nobody rights. To follow the whole file, as a node with a new data.dir does, set auth.backends = "
-                  + (forClients.isEmpty() ? INTERNAL : names(forClients)));
-    } else if (http.isPresent() && forAdmins.isEmpty()) {
-      // RabbitMQ admits the same users while the service is down.
-      reasons = to.tryOut(trial -> RabbitMqHttp.translate(trial, http.get()));
-    }
-    for (String reason : reasons) {
+    List<Backend> basic = forClients.stream().filter(one -> isBasic(to, one)).toList();
+    boolean areEnough =
+        (forClients.isEmpty() || !basic.isEmpty())
+            && (find(basic, LDAP::equals).isEmpty() || to.isSet("ldap.roles"));
+    if (areEnough && !to.isSet("auth.backends") && !to.isSet("auth.admin-backends")) {
+      String reason =
+          "earlier releases skipped it with this data.dir, and an upgrade must give nobody rights."
+              + " Remove the key, or follow the whole file with auth.backends = "
+              + (forClients.isEmpty() ? INTERNAL : names(forClients));
       Stream.concat(forClients.stream(), forAdmins.stream())
-          .filter(one -> !former.contains(one))
-          .forEach(one -> to.warn(one.entry(), "is left out: " + reason));
+          .filter(one -> !basic.contains(one))
+          .forEach(one -> to.refuse(one.entry(), reason));
     }
-    return !reasons.isEmpty();
   }
 
-  private static List<Backend> findFormer(Translation to, List<Backend> backends) {
-    return backends.stream()
-        .filter(one -> formerName(to, one).matches("internal|oauth2|ldap|ldap\\+internal"))
-        .toList();
-  }
-
-  /** Release 0.2.0 knew neither the default of the cache nor a pair within a pair. */
-  private static String formerName(Translation to, Backend backend) {
-    return backend.written().contains("cache")
-        ? backend.written().replace("cache", findName(to, "auth_cache.cached_backend"))
-        : backend.written();
+  /** Behind the cache, a backend is basic only if the file names it, and not within a pair. */
+  private static boolean isBasic(Translation to, Backend backend) {
+    String name =
+        backend.written().contains("cache")
+            ? backend.written().replace("cache", findName(to, "auth_cache.cached_backend"))
+            : backend.written();
+    return name.matches("internal|oauth2|ldap|ldap\\+internal");
   }
 
   private static boolean hasOnlyTokens(List<Backend> backends) {

@@ -49,23 +49,15 @@ public final class RabbitMqConfiguration {
    *
    * @param directory such as /etc/rabbitmq; it need not exist
    * @param isSet whether the operator has set the setting of this name
-   */
-  public static Translation read(
-      Path directory, Map<String, String> environment, Predicate<String> isSet) {
-    return read(directory, environment, isSet, false);
-  }
-
-  /**
-   * As {@link #read(Path, Map, Predicate)}.
-   *
-   * @param isUpgraded whether the node has run a release before 0.3.0
+   * @param isDirectoryUnmarked whether the node has a data directory that lacks the mark of a new
+   *     one
    */
   public static Translation read(
       Path directory,
       Map<String, String> environment,
       Predicate<String> isSet,
-      boolean isUpgraded) {
-    Translation to = new Translation(isSet, isUpgraded);
+      boolean isDirectoryUnmarked) {
+    Translation to = new Translation(isSet, isDirectoryUnmarked);
     Map<String, String> variables = RabbitMqFiles.read(directory, environment, to);
     RabbitMqConfiguration configuration = new RabbitMqConfiguration(to);
     configuration.translate(environment.containsKey(IN_CONTAINER));

@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -24,7 +23,7 @@ public final class Translation {
   public record Value(String setting, String text, String source) {}
 
   private final Predicate<String> isSet;
-  private final boolean isUpgraded;
+  private final boolean isDirectoryUnmarked;
   private final Map<String, Entry> entries = new LinkedHashMap<>();
   private final Set<String> taken = new HashSet<>();
   private final Map<String, Value> values = new LinkedHashMap<>();
@@ -37,9 +36,9 @@ public final class Translation {
   /**
    * @param isSet whether the operator has set the setting of this name
    */
-  Translation(Predicate<String> isSet, boolean isUpgraded) {
+  Translation(Predicate<String> isSet, boolean isDirectoryUnmarked) {
     this.isSet = isSet;
-    this.isUpgraded = isUpgraded;
+    this.isDirectoryUnmarked = isDirectoryUnmarked;
   }
 
   public List<Value> values() {
@@ -65,16 +64,6 @@ public final class Translation {
     return problems.stream()
         .filter(one -> Optional.ofNullable(remedies.get(one)).filter(isInEffect).isEmpty())
         .toList();
-  }
-
-  /** The problems that a rule would find. Changes nothing. */
-  List<String> tryOut(Consumer<Translation> rule) {
-    Translation trial = new Translation(isSet, isUpgraded);
-    trial.entries.putAll(entries);
-    trial.taken.addAll(taken);
-    trial.values.putAll(values);
-    rule.accept(trial);
-    return trial.problems();
   }
 
   /** A later entry overrides an earlier one. */
@@ -134,9 +123,9 @@ public final class Translation {
     return isSet.test(setting);
   }
 
-  /** Whether the node has run a release before 0.3.0. */
-  boolean isUpgraded() {
-    return isUpgraded;
+  /** Whether the node has a data directory that lacks the mark of a new one. */
+  boolean isDirectoryUnmarked() {
+    return isDirectoryUnmarked;
   }
 
   /** Whether the operator or an earlier rule has set this setting. */
