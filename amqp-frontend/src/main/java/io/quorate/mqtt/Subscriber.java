@@ -73,7 +73,7 @@ final class Subscriber {
 
   private void requireRight(String topics) {
     connection.owner().access().subscribe(Addresses.TOPIC_EXCHANGE, Topics.swap(topics));
-    if (Topics.isLong(topics)) { // a node of release 0.3.0 routes all topics that match its key
+    if (Topics.isLong(topics)) { // the queue is bound with a shorter key, which needs the right too
       connection.owner().access().subscribe(Addresses.TOPIC_EXCHANGE, Topics.bindingKey(topics));
     }
   }

@@ -97,7 +97,7 @@ class HttpBindingKeysTest {
     "~, %7E, %257E",
     "'', ~, ~ %7E"
   })
-  void theKeysAndUrlsOfEarlierReleasesStay(String routingKey, String listed, String spellings)
+  void aKeyIsFoundHoweverAClientEscapesIt(String routingKey, String listed, String spellings)
       throws Exception {
     for (String spelling : spellings.split(" ", -1)) {
       post(routingKey);

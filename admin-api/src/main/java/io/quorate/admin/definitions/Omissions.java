@@ -64,7 +64,7 @@ final class Omissions {
   /**
    * Whether a binding lacks an end because that is left out, or belongs to a client or a broker.
    * Otherwise the file has a mistake. An export has none: {@code rabbitmqctl} writes the bindings
-   * of exclusive queues without those queues, and release 0.1.0 has imported such files.
+   * of exclusive queues without those queues.
    */
   boolean explains(CatalogChange change) {
     BindingDefinition binding = change instanceof CatalogChange.Bind c ? c.binding() : null;

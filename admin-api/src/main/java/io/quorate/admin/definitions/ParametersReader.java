@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the shovels and upstreams of a file. One that cannot run here is left out with a warning,
- * and refuses nothing else: nodes of release 0.1.0 start with such files.
+ * and refuses nothing else, so that a node still starts with that file.
  */
 record ParametersReader(Catalog catalog, Bridges bridges, ImportReport report) {
 

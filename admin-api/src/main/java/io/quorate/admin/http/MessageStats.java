@@ -24,7 +24,7 @@ final class MessageStats {
 
   private MessageStats() {}
 
-  /** By label. A leader of release 0.1.0 has only three, and counts deliveries without acks too. */
+  /** By label. A queue whose leader has not replied has only the three main counts. */
   static Map<String, Count> ofQueue(QueueStats stats) {
     Map<String, Count> counts = new HashMap<>();
     counts.put(PUBLISH.label(), Count.of(stats.published()));

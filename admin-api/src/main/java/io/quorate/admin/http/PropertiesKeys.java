@@ -80,7 +80,7 @@ final class PropertiesKeys {
     String plain = decode(sent);
     int hashStart = plain.contains(TILDE) ? plain.lastIndexOf(TILDE) : plain.length();
     return Stream.of(
-        escapedKey.replace("%20", "+").replace("*", "%2A"), // Release 0.1.0 listed these spellings.
+        escapedKey,
         encode(decode(escapedKey)),
         encode(plain.substring(0, hashStart)) + plain.substring(hashStart),
         encode(plain),

@@ -100,7 +100,7 @@ public final class LocalReports {
   }
 
   /**
-   * @param only can name a {@code queue}; release 0.1.0 replies with all consumers
+   * @param only can name a {@code queue}
    */
   private Stream<ConsumerView> consumers(
       String name, ClientConnection connection, Map<String, String> only) {

@@ -2,7 +2,6 @@ package io.quorate.bridge.remote;
 
 import com.rabbitmq.client.Connection;
 import io.quorate.frontend.core.connection.ServerProperties;
-import io.quorate.raftqueue.api.cluster.Release;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -37,7 +36,6 @@ public record RemoteBroker(int major, int minor) {
 
   /** Whether the broker is a Quorate that has transit queues and reads their numbers. */
   public static boolean knowsTransit(Connection connection) {
-    String level = String.valueOf(connection.getServerProperties().get(ServerProperties.LEVEL));
-    return level.matches("[0-9]{1,9}") && Integer.parseInt(level) >= Release.LEVEL_2;
+    return connection.getServerProperties().containsKey(ServerProperties.LEVEL);
   }
 }

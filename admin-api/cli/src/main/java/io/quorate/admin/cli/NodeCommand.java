@@ -226,10 +226,8 @@ final class NodeCommand extends CommandGroup {
             .formatted(number, group == ShardCommand.CATALOG ? "the catalog" : "shard " + group);
       }
     }
-    // A node of release 0.3.0 tells only how many nodes may fail.
-    return status.getNodesToLose() > 0
-            || status.getNodesList().stream()
-                .anyMatch(node -> node.getId() == number && node.getMayStop())
+    return status.getNodesList().stream()
+            .noneMatch(node -> node.getId() == number && !node.getMayStop())
         ? null
         : "node %d must not stop, since no node may fail".formatted(number);
   }

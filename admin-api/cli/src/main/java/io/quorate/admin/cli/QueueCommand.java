@@ -265,8 +265,7 @@ final class QueueCommand extends CommandGroup {
             .setVhost(vhost.name)
             .setQueue(name)
             .setBackwards(isEnd)
-            .setFrom(isEnd || from.equals("front") ? "" : from)
-            .setPosition(from.matches("\\d{1,18}") ? Long.parseLong(from) : 0); // for release 0.1.0
+            .setFrom(isEnd || from.equals("front") ? "" : from);
     if (!root.isJson()) {
       request.setMaxBodyBytes(MessageText.MAX_BODY_BYTES);
     }

@@ -111,7 +111,7 @@ record ListCommand(String kind, boolean isOfVhost, String usual, String others) 
     }
     List<String> columns = given.isEmpty() ? split(usual) : given;
     if (kind.equals("consumers") && !call.hasVhost(call.line().option("--vhost", "/"))) {
-      // This list succeeds in RabbitMQ, and it did in release 0.2.0.
+      // This list succeeds in RabbitMQ too.
       call.printer().warn("the virtual host does not exist");
       call.printer().table(List.of(), usual);
       return;
