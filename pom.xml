@@ -17,6 +17,7 @@
   </licenses>
 
   <modules>
+    <module>raft-queue/common</module>
     <module>raft-queue/api</module>
     <module>raft-queue/raft</module>
     <module>raft-queue</module>
@@ -164,6 +165,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>admin-api</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>raft-queue-common</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

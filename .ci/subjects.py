@@ -9,6 +9,7 @@ TABLE = {
     "raft-queue/api/src/*/access/*": "logins admin",
     "raft-queue/api/src/*/login/*": "logins",
     "raft-queue/api/*": "replication nodes",
+    "raft-queue/common/*": "replication nodes",
     "raft-queue/raft/src/model/*": "model",
     "raft-queue/raft/*": "raft cluster",
     "raft-queue/src/test/*/simulation/*": "shards",

@@ -71,7 +71,7 @@
             </goals>
             <configuration>
               <sources>
-                <source>api/src/fixtures/java</source>
+                <source>common/src/fixtures/java</source>
                 <source>raft/src/fixtures/java</source>
               </sources>
             </configuration>

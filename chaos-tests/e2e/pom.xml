@@ -106,7 +106,7 @@
             <configuration>
               <sources>
                 <source>../src/fixtures/java</source>
-                <source>../../raft-queue/api/src/fixtures/java</source>
+                <source>../../raft-queue/common/src/fixtures/java</source>
               </sources>
             </configuration>
           </execution>

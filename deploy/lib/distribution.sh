@@ -7,7 +7,7 @@
 . "$root/node/src/main/dist/bin/system.sh"
 
 # The product's code: all that the distribution is built from.
-product_sources=(pom.xml {raft-queue{,/api,/raft},amqp-frontend,bridges,admin-api{,/cli},node{,/logins}}/{pom.xml,src/main})
+product_sources=(pom.xml {raft-queue{,/common,/api,/raft},amqp-frontend,bridges,admin-api{,/cli},node{,/logins}}/{pom.xml,src/main})
 
 # Arguments with which Maven takes the classes of an earlier build and writes none, so that several runs of tests can share a checkout.
 # shellcheck disable=SC2034

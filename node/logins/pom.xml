@@ -54,7 +54,7 @@
             </goals>
             <configuration>
               <sources>
-                <source>../../raft-queue/api/src/fixtures/java</source>
+                <source>../../raft-queue/common/src/fixtures/java</source>
               </sources>
             </configuration>
           </execution>

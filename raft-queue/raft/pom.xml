@@ -50,7 +50,7 @@
             <configuration>
               <sources>
                 <source>src/fixtures/java</source>
-                <source>../api/src/fixtures/java</source>
+                <source>../common/src/fixtures/java</source>
               </sources>
             </configuration>
           </execution>

@@ -8,7 +8,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.NetUtil;
-import io.quorate.raftqueue.api.tls.TlsFailures;
+import io.quorate.raftqueue.tls.TlsFailures;
 import java.net.InetSocketAddress;
 import java.util.LinkedHashSet;
 import java.util.Set;

@@ -1,7 +1,7 @@
 package io.quorate.admin;
 
-import io.quorate.raftqueue.api.system.DurableFiles;
-import io.quorate.raftqueue.api.system.Platform;
+import io.quorate.raftqueue.system.DurableFiles;
+import io.quorate.raftqueue.system.Platform;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package io.quorate.amqp10;
 import com.google.protobuf.ByteString;
 import io.quorate.amqp10.protocol.Condition;
 import io.quorate.amqp10.protocol.EndpointException;
-import io.quorate.raftqueue.api.pattern.Wildcards;
+import io.quorate.raftqueue.pattern.Wildcards;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -12,7 +12,7 @@ import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
-import io.quorate.raftqueue.api.system.TextFile;
+import io.quorate.raftqueue.system.TextFile;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
 import java.io.StringReader;

@@ -3,7 +3,7 @@ package io.quorate.node;
 import io.quorate.admin.service.settings.LocalSettings;
 import io.quorate.node.lifecycle.RecentLog;
 import io.quorate.raftqueue.api.cluster.Release;
-import io.quorate.raftqueue.api.system.PlainText;
+import io.quorate.raftqueue.system.PlainText;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;

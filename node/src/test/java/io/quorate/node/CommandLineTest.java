@@ -13,7 +13,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
 import io.quorate.admin.cli.Quorate;
 import io.quorate.node.config.Configuration;
-import io.quorate.raftqueue.api.system.FreePort;
+import io.quorate.raftqueue.system.FreePort;
 import io.quorate.testing.Polling;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
-import io.quorate.raftqueue.api.system.FreePort;
+import io.quorate.raftqueue.system.FreePort;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.Socket;

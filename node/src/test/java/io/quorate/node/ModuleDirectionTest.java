@@ -21,7 +21,7 @@ import io.quorate.bridge.remote.SourceKeeper;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.MqttBinding;
-import io.quorate.raftqueue.api.system.TextFile;
+import io.quorate.raftqueue.system.TextFile;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -42,7 +42,12 @@ class ModuleDirectionTest {
     "io.quorate.bridge.net", "io.quorate.bridge.remote"
   };
   private static final String[] RAFT_QUEUE_API = {
-    "io.quorate.raftqueue.api..", "io.quorate.raftqueue.settings..", "io.quorate.raftqueue.thread.."
+    "io.quorate.raftqueue.api..",
+    "io.quorate.raftqueue.pattern..",
+    "io.quorate.raftqueue.settings..",
+    "io.quorate.raftqueue.system..",
+    "io.quorate.raftqueue.thread..",
+    "io.quorate.raftqueue.tls.."
   };
 
   private static final String[] FRONTEND = {

@@ -10,7 +10,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.ShutdownSignalException;
 import com.rabbitmq.client.impl.CredentialsProvider;
 import com.rabbitmq.client.impl.CredentialsRefreshService;
-import io.quorate.raftqueue.api.tls.ClusterKey;
+import io.quorate.raftqueue.tls.ClusterKey;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;

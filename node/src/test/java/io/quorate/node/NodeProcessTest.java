@@ -13,7 +13,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import io.quorate.admin.cli.Quorate;
 import io.quorate.node.lifecycle.DataDirectory;
 import io.quorate.node.lifecycle.ExitCode;
-import io.quorate.raftqueue.api.system.FreePort;
+import io.quorate.raftqueue.system.FreePort;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;

@@ -10,7 +10,7 @@ import com.rabbitmq.client.MessageProperties;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.lifecycle.ExitCode;
 import io.quorate.node.lifecycle.StartException;
-import io.quorate.raftqueue.api.system.FreePort;
+import io.quorate.raftqueue.system.FreePort;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

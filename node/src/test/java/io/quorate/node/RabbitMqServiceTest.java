@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
-import io.quorate.raftqueue.api.system.FreePort;
+import io.quorate.raftqueue.system.FreePort;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;

@@ -10,18 +10,18 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.quorate.raftqueue.api.cluster.Release;
-import io.quorate.raftqueue.api.system.TextFile;
-import io.quorate.raftqueue.api.tls.ClientTls;
-import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.settings.FormerName;
 import io.quorate.raftqueue.settings.ValueType;
 import io.quorate.raftqueue.settings.ValueTypes;
+import io.quorate.raftqueue.system.TextFile;
+import io.quorate.raftqueue.tls.ClientTls;
+import io.quorate.raftqueue.tls.ClusterKey;
 
 @AnalyzeClasses(
     packages = {
       "io.quorate.admin",
       // A rule must know to which class their nested classes belong.
-      "io.quorate.raftqueue.api",
+      "io.quorate.raftqueue.system",
       "io.quorate.raftqueue.settings"
     },
     importOptions = {ImportOption.DoNotIncludeTests.class, ArchitectureTest.NotGenerated.class})

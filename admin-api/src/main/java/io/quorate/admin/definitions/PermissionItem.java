@@ -1,9 +1,9 @@
 package io.quorate.admin.definitions;
 
 import io.quorate.raftqueue.api.catalog.UserDefinition;
-import io.quorate.raftqueue.api.pattern.NamePattern;
 import io.quorate.raftqueue.api.rights.Permissions;
 import io.quorate.raftqueue.api.rights.Permissions.TopicPermissions;
+import io.quorate.raftqueue.pattern.NamePattern;
 import java.util.HashMap;
 import java.util.Map;
 

@@ -21,7 +21,7 @@ import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
-import io.quorate.raftqueue.api.tls.ServerTls;
+import io.quorate.raftqueue.tls.ServerTls;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.quorate.admin.grpc;
 
-import io.quorate.raftqueue.api.pattern.Wildcards;
+import io.quorate.raftqueue.pattern.Wildcards;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -11,7 +11,7 @@ import io.quorate.raftqueue.api.admin.ClusterStatus.Group;
 import io.quorate.raftqueue.api.admin.HealthCheck;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.admin.Redundancy;
-import io.quorate.raftqueue.api.tls.ServerTls;
+import io.quorate.raftqueue.tls.ServerTls;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZoneOffset;

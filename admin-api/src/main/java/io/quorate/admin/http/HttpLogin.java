@@ -7,7 +7,7 @@ import io.quorate.admin.service.LoginRefusedException;
 import io.quorate.admin.service.Right;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
-import io.quorate.raftqueue.api.tls.ServerTls;
+import io.quorate.raftqueue.tls.ServerTls;
 import io.vertx.core.http.Cookie;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.net.SocketAddress;

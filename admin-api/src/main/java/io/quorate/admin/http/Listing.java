@@ -4,7 +4,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import io.quorate.admin.service.Json;
-import io.quorate.raftqueue.api.pattern.NamePattern;
+import io.quorate.raftqueue.pattern.NamePattern;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -10,7 +10,7 @@ import io.quorate.admin.service.MigrationControl;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.login.SignOn;
-import io.quorate.raftqueue.api.tls.ServerTls;
+import io.quorate.raftqueue.tls.ServerTls;
 import io.vertx.core.http.HttpMethod;
 import java.util.ArrayList;
 import java.util.List;

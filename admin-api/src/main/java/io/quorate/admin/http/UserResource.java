@@ -8,7 +8,7 @@ import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.rights.PasswordHash;
-import io.quorate.raftqueue.api.system.PlainText;
+import io.quorate.raftqueue.system.PlainText;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;

@@ -4,7 +4,7 @@ import io.netty.channel.ChannelFactory;
 import io.netty.channel.ServerChannel;
 import io.quorate.admin.BoundedServerChannel;
 import io.quorate.raftqueue.api.failure.RefusedException;
-import io.quorate.raftqueue.api.tls.ServerTls;
+import io.quorate.raftqueue.tls.ServerTls;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;

@@ -5,7 +5,7 @@ import com.google.re2j.PatternSyntaxException;
 import dev.cel.common.CelAbstractSyntaxTree;
 import dev.cel.common.ast.CelExpr;
 import dev.cel.runtime.CelEvaluationListener;
-import io.quorate.raftqueue.api.pattern.Re2Cost;
+import io.quorate.raftqueue.pattern.Re2Cost;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

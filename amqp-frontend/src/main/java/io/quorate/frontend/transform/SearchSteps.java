@@ -1,7 +1,7 @@
 package io.quorate.frontend.transform;
 
 import com.google.re2j.Pattern;
-import io.quorate.raftqueue.api.pattern.Re2Program;
+import io.quorate.raftqueue.pattern.Re2Program;
 import java.util.Arrays;
 
 /**

@@ -38,7 +38,7 @@ import io.quorate.frontend.core.consuming.StreamOptions;
 import io.quorate.frontend.core.routing.Purpose;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.admin.Bridges;
-import io.quorate.raftqueue.api.system.PlainText;
+import io.quorate.raftqueue.system.PlainText;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;

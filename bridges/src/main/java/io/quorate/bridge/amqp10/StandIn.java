@@ -4,7 +4,7 @@ import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.remote.SourceKeeper;
 import io.quorate.frontend.message.Addresses;
-import io.quorate.raftqueue.api.system.PlainText;
+import io.quorate.raftqueue.system.PlainText;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;

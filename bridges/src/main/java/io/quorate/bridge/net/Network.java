@@ -1,8 +1,8 @@
 package io.quorate.bridge.net;
 
-import io.quorate.raftqueue.api.system.FileHandles;
-import io.quorate.raftqueue.api.system.TextFile;
-import io.quorate.raftqueue.api.tls.ClientTls;
+import io.quorate.raftqueue.system.FileHandles;
+import io.quorate.raftqueue.system.TextFile;
+import io.quorate.raftqueue.tls.ClientTls;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;

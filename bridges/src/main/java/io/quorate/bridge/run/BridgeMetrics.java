@@ -6,7 +6,7 @@ import io.micrometer.core.instrument.Tags;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.admin.Bridges.State;
 import io.quorate.raftqueue.api.admin.Bridges.Status;
-import io.quorate.raftqueue.api.system.PlainText;
+import io.quorate.raftqueue.system.PlainText;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;

@@ -14,7 +14,7 @@ import io.quorate.bridge.local.LocalSource;
 import io.quorate.bridge.net.BridgeUri;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.admin.Bridges;
-import io.quorate.raftqueue.api.system.PlainText;
+import io.quorate.raftqueue.system.PlainText;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;

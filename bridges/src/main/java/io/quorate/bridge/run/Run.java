@@ -19,7 +19,7 @@ import io.quorate.bridge.local.LocalSource;
 import io.quorate.bridge.local.Mover;
 import io.quorate.raftqueue.api.admin.Bridges.State;
 import io.quorate.raftqueue.api.admin.Bridges.Status;
-import io.quorate.raftqueue.api.system.PlainText;
+import io.quorate.raftqueue.system.PlainText;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -6,7 +6,7 @@ import io.quorate.bridge.net.HttpSockets;
 import io.quorate.bridge.net.Network;
 import io.quorate.bridge.webhook.Answer.Kind;
 import io.quorate.raftqueue.api.cluster.Release;
-import io.quorate.raftqueue.api.tls.ClientTls;
+import io.quorate.raftqueue.tls.ClientTls;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;

@@ -8,7 +8,7 @@ import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.message.PublishOptions;
-import io.quorate.raftqueue.api.system.PlainText;
+import io.quorate.raftqueue.system.PlainText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -143,8 +143,11 @@ class GeneratorIT {
     Set<Object> arguments = new HashSet<>();
     Set<Object> keys = new HashSet<>(Set.of("alternate-exchange"));
     Set<Object> operatorKeys = new HashSet<>();
-    URL classes = Repository.root().resolve("raft-queue/api/target/classes").toUri().toURL();
-    try (URLClassLoader product = new URLClassLoader(new URL[] {classes})) {
+    URL[] classes = {
+      Repository.root().resolve("raft-queue/api/target/classes").toUri().toURL(),
+      Repository.root().resolve("raft-queue/common/target/classes").toUri().toURL()
+    };
+    try (URLClassLoader product = new URLClassLoader(classes)) {
       Class<?> table = product.loadClass("io.quorate.raftqueue.api.catalog.QueueArgument");
       for (Object row : table.getEnumConstants()) {
         arguments.add(table.getMethod("label").invoke(row));

@@ -1,6 +1,6 @@
 package io.quorate.logins;
 
-import io.quorate.raftqueue.api.tls.ClientTls;
+import io.quorate.raftqueue.tls.ClientTls;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.quorate.logins;
 import com.unboundid.ldap.sdk.Filter;
 import com.unboundid.ldap.sdk.LDAPException;
 import com.unboundid.ldap.sdk.SearchScope;
-import io.quorate.raftqueue.api.pattern.BoundedPattern;
+import io.quorate.raftqueue.pattern.BoundedPattern;
 import io.quorate.raftqueue.settings.ErlangReader;
 import io.quorate.raftqueue.settings.ErlangReader.Atom;
 import io.quorate.raftqueue.settings.ErlangReader.Binary;

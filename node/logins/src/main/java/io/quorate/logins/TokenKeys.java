@@ -2,10 +2,10 @@ package io.quorate.logins;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.quorate.raftqueue.api.system.TextFile;
-import io.quorate.raftqueue.api.tls.KeyFile;
 import io.quorate.raftqueue.settings.SettingValues;
+import io.quorate.raftqueue.system.TextFile;
 import io.quorate.raftqueue.thread.Progress;
+import io.quorate.raftqueue.tls.KeyFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.Key;

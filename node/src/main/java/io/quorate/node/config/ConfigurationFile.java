@@ -1,10 +1,10 @@
 package io.quorate.node.config;
 
 import io.quorate.node.config.rabbitmq.RabbitMqConfiguration;
-import io.quorate.raftqueue.api.system.TextFile;
 import io.quorate.raftqueue.settings.FormerName;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.Suggestions;
+import io.quorate.raftqueue.system.TextFile;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package io.quorate.node.lifecycle;
 
 import io.quorate.node.config.DirectoryMark;
-import io.quorate.raftqueue.api.system.DurableFiles;
-import io.quorate.raftqueue.api.system.Platform;
-import io.quorate.raftqueue.api.system.TextFile;
+import io.quorate.raftqueue.system.DurableFiles;
+import io.quorate.raftqueue.system.Platform;
+import io.quorate.raftqueue.system.TextFile;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.UncheckedIOException;

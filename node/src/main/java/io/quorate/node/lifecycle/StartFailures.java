@@ -1,6 +1,6 @@
 package io.quorate.node.lifecycle;
 
-import io.quorate.raftqueue.api.system.TextFile;
+import io.quorate.raftqueue.system.TextFile;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.SocketException;

@@ -12,7 +12,7 @@ import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.problems.QueueProblem;
 import io.quorate.raftqueue.api.problems.QueueProblems;
 import io.quorate.raftqueue.api.stats.QueueStats;
-import io.quorate.raftqueue.api.system.PlainText;
+import io.quorate.raftqueue.system.PlainText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.catalog;
 
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
-import io.quorate.raftqueue.api.pattern.BoundedPattern.Result;
+import io.quorate.raftqueue.pattern.BoundedPattern.Result;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

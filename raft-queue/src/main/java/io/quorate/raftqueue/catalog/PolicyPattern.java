@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.raftqueue.api.pattern.BoundedPattern;
-import io.quorate.raftqueue.api.pattern.BoundedPattern.Result;
+import io.quorate.raftqueue.pattern.BoundedPattern;
+import io.quorate.raftqueue.pattern.BoundedPattern.Result;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

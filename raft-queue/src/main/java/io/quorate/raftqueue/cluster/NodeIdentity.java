@@ -2,13 +2,13 @@ package io.quorate.raftqueue.cluster;
 
 import io.quorate.link.v1.Ping;
 import io.quorate.raftqueue.api.failure.IdentityException;
-import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.membership.KeyChange;
 import io.quorate.raftqueue.cluster.membership.ProcessGuard;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import io.quorate.raftqueue.thread.PacedTask;
+import io.quorate.raftqueue.tls.ClusterKey;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Executors;

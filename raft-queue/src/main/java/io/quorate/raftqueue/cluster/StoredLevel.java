@@ -2,7 +2,7 @@ package io.quorate.raftqueue.cluster;
 
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.cluster.ReleaseException;
-import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

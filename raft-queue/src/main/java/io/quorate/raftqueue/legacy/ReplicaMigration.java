@@ -2,7 +2,7 @@ package io.quorate.raftqueue.legacy;
 
 import com.google.protobuf.ByteString;
 import io.quorate.legacy.v1.RaftEntry;
-import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.quorate.raftqueue.legacy;
 
-import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.raft.ratis.GroupFounder;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -37,7 +37,7 @@ class PurityTest {
               "io.quorate.raftqueue.api.cluster",
               "io.quorate.raftqueue.api.failure",
               "io.quorate.raftqueue.api.rights",
-              "io.quorate.raftqueue.api.pattern",
+              "io.quorate.raftqueue.pattern",
               "io.quorate.raftqueue.api.stream",
               "io.quorate.raftqueue.catalog",
               "io.quorate.raftqueue.catalog.routing")

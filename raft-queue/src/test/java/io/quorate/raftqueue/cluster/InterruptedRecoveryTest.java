@@ -3,10 +3,10 @@ package io.quorate.raftqueue.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.raftqueue.api.catalog.QueueRef;
-import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.recovery.RecoverySteps;
 import io.quorate.raftqueue.raft.ratis.RatisNode;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -10,7 +10,7 @@ import io.quorate.raftqueue.api.failure.RemovedException;
 import io.quorate.raftqueue.api.message.ConsumerOptions;
 import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.api.message.PublishOptions;
-import io.quorate.raftqueue.api.system.FreePort;
+import io.quorate.raftqueue.system.FreePort;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

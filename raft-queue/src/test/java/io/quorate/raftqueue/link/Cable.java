@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.link;
 
-import io.quorate.raftqueue.api.system.FreePort;
+import io.quorate.raftqueue.system.FreePort;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.Closeable;
 import java.io.IOException;

@@ -13,7 +13,7 @@ import io.quorate.admin.v1.ListBridgesResponse;
 import io.quorate.admin.v1.ParameterName;
 import io.quorate.admin.v1.SetParameterRequest;
 import io.quorate.admin.v1.SetParameterResponse;
-import io.quorate.raftqueue.api.system.TextFile;
+import io.quorate.raftqueue.system.TextFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

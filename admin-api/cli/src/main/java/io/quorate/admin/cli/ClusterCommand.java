@@ -18,7 +18,7 @@ import io.quorate.admin.v1.RecoverRequest;
 import io.quorate.admin.v1.RecoverResponse;
 import io.quorate.admin.v1.UpgradeRequest;
 import io.quorate.admin.v1.UpgradeResponse;
-import io.quorate.raftqueue.api.tls.ClusterKey;
+import io.quorate.raftqueue.tls.ClusterKey;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

@@ -11,7 +11,7 @@ import io.quorate.admin.v1.ImportDefinitionsRequest;
 import io.quorate.admin.v1.ImportDefinitionsResponse;
 import io.quorate.admin.v1.ImportProgress;
 import io.quorate.admin.v1.ImportReport;
-import io.quorate.raftqueue.api.system.TextFile;
+import io.quorate.raftqueue.system.TextFile;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

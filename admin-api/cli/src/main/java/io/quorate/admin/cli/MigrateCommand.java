@@ -9,7 +9,7 @@ import io.quorate.admin.v1.MigrationSide;
 import io.quorate.admin.v1.MigrationTally;
 import io.quorate.admin.v1.StartMigrationRequest;
 import io.quorate.admin.v1.StartMigrationResponse;
-import io.quorate.raftqueue.api.system.TextFile;
+import io.quorate.raftqueue.system.TextFile;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;

@@ -10,7 +10,7 @@ import io.quorate.admin.v1.GetReportResponse;
 import io.quorate.admin.v1.GetStatusRequest;
 import io.quorate.admin.v1.ListShardsRequest;
 import io.quorate.admin.v1.ShardServiceGrpc;
-import io.quorate.raftqueue.api.system.TextFile;
+import io.quorate.raftqueue.system.TextFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -14,7 +14,7 @@ import io.quorate.admin.v1.SetPermissionsRequest;
 import io.quorate.admin.v1.SetPermissionsResponse;
 import io.quorate.admin.v1.TopicPermissions;
 import io.quorate.admin.v1.User;
-import io.quorate.raftqueue.api.system.TextFile;
+import io.quorate.raftqueue.system.TextFile;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.security.SecureRandom;

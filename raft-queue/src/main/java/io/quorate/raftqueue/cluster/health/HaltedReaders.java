@@ -6,7 +6,7 @@ import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.message.ReaderHalt;
 import io.quorate.raftqueue.api.message.Streams;
 import io.quorate.raftqueue.api.stream.StreamStats;
-import io.quorate.raftqueue.api.system.PlainText;
+import io.quorate.raftqueue.system.PlainText;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

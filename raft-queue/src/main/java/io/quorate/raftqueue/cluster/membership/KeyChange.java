@@ -2,7 +2,7 @@ package io.quorate.raftqueue.cluster.membership;
 
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.cluster.Membership;
-import io.quorate.raftqueue.api.tls.ClusterKey;
+import io.quorate.raftqueue.tls.ClusterKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

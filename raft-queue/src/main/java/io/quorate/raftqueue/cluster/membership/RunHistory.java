@@ -3,7 +3,7 @@ package io.quorate.raftqueue.cluster.membership;
 import com.google.protobuf.TextFormat;
 import io.quorate.link.v1.NodeRun;
 import io.quorate.link.v1.StoredRuns;
-import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

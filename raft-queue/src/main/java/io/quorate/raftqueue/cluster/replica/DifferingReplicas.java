@@ -1,10 +1,10 @@
 package io.quorate.raftqueue.cluster.replica;
 
-import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.peer.Members;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ratis.RatisNode;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

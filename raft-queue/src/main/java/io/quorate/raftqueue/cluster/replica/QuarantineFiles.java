@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.cluster.replica;
 
 import io.quorate.log.v1.Quarantine;
-import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.queue.QuarantineOrders.Order;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

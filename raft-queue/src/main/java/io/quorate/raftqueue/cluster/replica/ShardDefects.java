@@ -2,9 +2,9 @@ package io.quorate.raftqueue.cluster.replica;
 
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
-import io.quorate.raftqueue.api.system.PlainText;
 import io.quorate.raftqueue.queue.Outbox;
 import io.quorate.raftqueue.queue.leader.context.FailedDecisions;
+import io.quorate.raftqueue.system.PlainText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

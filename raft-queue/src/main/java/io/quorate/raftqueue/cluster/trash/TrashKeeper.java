@@ -4,7 +4,7 @@ import io.quorate.link.v1.TrashQuery;
 import io.quorate.log.v1.TrashChange;
 import io.quorate.log.v1.TrashSummary;
 import io.quorate.raftqueue.api.catalog.QueueRef;
-import io.quorate.raftqueue.api.system.PlainText;
+import io.quorate.raftqueue.system.PlainText;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

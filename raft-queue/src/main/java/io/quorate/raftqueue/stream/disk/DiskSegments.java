@@ -1,12 +1,12 @@
 package io.quorate.raftqueue.stream.disk;
 
 import io.quorate.raftqueue.api.stream.Block;
-import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.stream.Segment;
 import io.quorate.raftqueue.stream.Segments;
 import io.quorate.raftqueue.stream.Surplus;
 import io.quorate.raftqueue.stream.disk.SegmentStore.Action;
 import io.quorate.raftqueue.stream.disk.SegmentStore.Placed;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.stream.disk;
 
 import io.quorate.raftqueue.api.stream.Block;
-import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.system.DurableFiles;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -2,8 +2,8 @@ package io.quorate.raftqueue.cluster.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
+import io.quorate.raftqueue.tls.ClusterKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,13 +2,13 @@ package io.quorate.raftqueue.cluster.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.system.FreePort;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.replica.DifferingReplicas.Step;
 import io.quorate.raftqueue.raft.ratis.GroupFounder;
 import io.quorate.raftqueue.raft.ratis.RatisNode;
 import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
 import io.quorate.raftqueue.settings.SettingValues;
+import io.quorate.raftqueue.system.FreePort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -10,7 +10,7 @@ import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import io.quorate.admin.Credentials;
 import io.quorate.admin.OperatorKey;
-import io.quorate.raftqueue.api.tls.ClientTls;
+import io.quorate.raftqueue.tls.ClientTls;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.api.admin;
 
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
-import io.quorate.raftqueue.api.system.PlainText;
+import io.quorate.raftqueue.system.PlainText;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;

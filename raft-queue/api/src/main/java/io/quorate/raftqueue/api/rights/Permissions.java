@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.api.rights;
 
-import io.quorate.raftqueue.api.pattern.NamePattern;
+import io.quorate.raftqueue.pattern.NamePattern;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.link.route;
 
-import io.quorate.raftqueue.api.system.Platform;
-import io.quorate.raftqueue.api.tls.ClusterKey;
+import io.quorate.raftqueue.system.Platform;
+import io.quorate.raftqueue.tls.ClusterKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;

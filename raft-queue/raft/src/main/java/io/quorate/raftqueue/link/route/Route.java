@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.link.route;
 
-import io.quorate.raftqueue.api.tls.ClusterKey;
+import io.quorate.raftqueue.tls.ClusterKey;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;

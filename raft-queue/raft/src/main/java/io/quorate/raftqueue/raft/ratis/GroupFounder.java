@@ -1,10 +1,10 @@
 package io.quorate.raftqueue.raft.ratis;
 
-import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.ratis.peers.PeerAddresses;
 import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
 import io.quorate.raftqueue.raft.ratis.storage.SnapshotStore;
 import io.quorate.raftqueue.raft.ratis.storage.VoteFiles;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

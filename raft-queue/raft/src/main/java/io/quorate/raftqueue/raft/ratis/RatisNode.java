@@ -1,9 +1,5 @@
 package io.quorate.raftqueue.raft.ratis;
 
-import io.quorate.raftqueue.api.system.DurableFiles;
-import io.quorate.raftqueue.api.system.FileHandles;
-import io.quorate.raftqueue.api.system.GroupNames;
-import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.link.route.Route;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.RaftNode;
@@ -27,7 +23,11 @@ import io.quorate.raftqueue.raft.ratis.peers.RaftIdentity;
 import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
 import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.raft.ratis.stream.StreamNegotiator;
+import io.quorate.raftqueue.system.DurableFiles;
+import io.quorate.raftqueue.system.FileHandles;
+import io.quorate.raftqueue.system.GroupNames;
 import io.quorate.raftqueue.thread.DaemonThreads;
+import io.quorate.raftqueue.tls.ClusterKey;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,6 +1,5 @@
 package io.quorate.raftqueue.raft.ratis;
 
-import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.Checksums.Position;
 import io.quorate.raftqueue.raft.ReplicaSummary;
 import io.quorate.raftqueue.raft.election.Floor;
@@ -14,6 +13,7 @@ import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.raft.ratis.storage.SpareSegments;
 import io.quorate.raftqueue.raft.ratis.storage.StaleSegments;
 import io.quorate.raftqueue.raft.ratis.storage.VoteFiles;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

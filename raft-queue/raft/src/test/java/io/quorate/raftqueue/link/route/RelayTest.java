@@ -4,9 +4,9 @@ import static io.quorate.raftqueue.link.TestPort.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.link.TestPort;
 import io.quorate.raftqueue.thread.DaemonThreads;
+import io.quorate.raftqueue.tls.ClusterKey;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

@@ -2,8 +2,8 @@ package io.quorate.raftqueue.link.route;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.link.TestPort;
+import io.quorate.raftqueue.tls.ClusterKey;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.ByteChannel;

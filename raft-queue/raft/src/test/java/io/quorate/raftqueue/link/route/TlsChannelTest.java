@@ -3,7 +3,7 @@ package io.quorate.raftqueue.link.route;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.raftqueue.api.tls.ClusterKey;
+import io.quorate.raftqueue.tls.ClusterKey;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

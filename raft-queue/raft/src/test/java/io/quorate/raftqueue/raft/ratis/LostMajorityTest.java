@@ -3,12 +3,12 @@ package io.quorate.raftqueue.raft.ratis;
 import static io.quorate.raftqueue.raft.ratis.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.ReplicaSummary;
 import io.quorate.raftqueue.raft.ratis.group.RatisGroup;
 import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
 import io.quorate.raftqueue.raft.ratis.storage.FloorFiles;
 import io.quorate.raftqueue.raft.ratis.storage.VoteFiles;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,8 +4,6 @@ import static io.quorate.raftqueue.raft.ratis.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.raftqueue.api.system.DurableFiles;
-import io.quorate.raftqueue.api.system.FreePort;
 import io.quorate.raftqueue.raft.NotProposedException;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ratis.group.RatisGroup;
@@ -17,6 +15,8 @@ import io.quorate.raftqueue.raft.ratis.storage.GroupSnapshot;
 import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.raft.ratis.storage.SnapshotStore;
 import io.quorate.raftqueue.raft.ratis.storage.VoteFiles;
+import io.quorate.raftqueue.system.DurableFiles;
+import io.quorate.raftqueue.system.FreePort;
 import io.quorate.testing.TimeLimit;
 import java.io.IOException;
 import java.net.InetAddress;

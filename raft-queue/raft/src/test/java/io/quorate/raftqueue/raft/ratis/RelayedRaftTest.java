@@ -3,8 +3,6 @@ package io.quorate.raftqueue.raft.ratis;
 import static io.quorate.raftqueue.link.TestPort.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.system.FreePort;
-import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.link.TestPort;
 import io.quorate.raftqueue.link.route.Relay;
 import io.quorate.raftqueue.link.route.Route;
@@ -13,6 +11,8 @@ import io.quorate.raftqueue.raft.ratis.peers.PeerAddresses;
 import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
 import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.raft.ratis.stream.LeaderStream;
+import io.quorate.raftqueue.system.FreePort;
+import io.quorate.raftqueue.tls.ClusterKey;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;

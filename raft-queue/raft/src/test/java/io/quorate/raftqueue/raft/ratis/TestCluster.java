@@ -2,9 +2,9 @@ package io.quorate.raftqueue.raft.ratis;
 
 import static io.quorate.testing.Polling.within;
 
-import io.quorate.raftqueue.api.system.FreePort;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
+import io.quorate.raftqueue.system.FreePort;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

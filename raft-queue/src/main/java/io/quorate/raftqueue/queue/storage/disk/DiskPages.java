@@ -2,11 +2,11 @@ package io.quorate.raftqueue.queue.storage.disk;
 
 import io.quorate.link.v1.Room;
 import io.quorate.log.v1.PageRecord;
-import io.quorate.raftqueue.api.system.FileHandles;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.Pages.Extent;
 import io.quorate.raftqueue.queue.storage.Pages.PageFile;
 import io.quorate.raftqueue.queue.storage.Pages.PageRead;
+import io.quorate.raftqueue.system.FileHandles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

@@ -1,9 +1,9 @@
 package io.quorate.raftqueue.queue.storage.disk;
 
 import io.quorate.log.v1.FetchedList;
-import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.queue.storage.KeptMessages;
 import io.quorate.raftqueue.queue.storage.disk.StoredChunk.Location;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -1,9 +1,9 @@
 package io.quorate.raftqueue.raft.ratis.group;
 
 import io.quorate.raftqueue.api.admin.ClusterStatus;
-import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.ratis.storage.GroupSnapshot;
 import io.quorate.raftqueue.raft.ratis.storage.OpenSegment;
+import io.quorate.raftqueue.system.DurableFiles;
 import io.quorate.raftqueue.thread.Activity;
 import io.quorate.raftqueue.thread.PeriodicTask;
 import java.io.IOException;

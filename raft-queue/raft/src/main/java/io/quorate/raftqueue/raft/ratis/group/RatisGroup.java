@@ -1,7 +1,6 @@
 package io.quorate.raftqueue.raft.ratis.group;
 
 import io.quorate.raftqueue.api.admin.ClusterStatus;
-import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.Checksums;
 import io.quorate.raftqueue.raft.CopySpace;
 import io.quorate.raftqueue.raft.RaftGroup;
@@ -27,6 +26,7 @@ import io.quorate.raftqueue.raft.ratis.storage.LogDirectory;
 import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.raft.ratis.storage.SnapshotStore;
 import io.quorate.raftqueue.raft.ratis.storage.VoteFiles;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

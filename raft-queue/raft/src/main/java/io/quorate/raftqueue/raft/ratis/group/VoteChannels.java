@@ -1,10 +1,10 @@
 package io.quorate.raftqueue.raft.ratis.group;
 
-import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.link.route.NodeTls;
 import io.quorate.raftqueue.link.route.Route;
 import io.quorate.raftqueue.raft.ratis.peers.PeerAddresses;
 import io.quorate.raftqueue.raft.ratis.peers.RaftIdentity;
+import io.quorate.raftqueue.tls.ClusterKey;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;

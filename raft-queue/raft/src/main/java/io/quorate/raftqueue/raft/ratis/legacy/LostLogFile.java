@@ -1,9 +1,9 @@
 package io.quorate.raftqueue.raft.ratis.legacy;
 
-import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.election.Floor;
 import io.quorate.raftqueue.raft.ratis.storage.FloorFiles;
 import io.quorate.raftqueue.raft.ratis.storage.VoteFiles;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

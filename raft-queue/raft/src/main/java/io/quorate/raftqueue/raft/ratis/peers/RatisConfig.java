@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.raft.ratis.peers;
 
-import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.raft.RequestGuard;
+import io.quorate.raftqueue.tls.ClusterKey;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Supplier;

@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.raft.ratis.storage;
 
-import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.Checksums.Position;
 import io.quorate.raftqueue.raft.election.Floor;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.quorate.raftqueue.raft.ratis.storage;
 
-import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

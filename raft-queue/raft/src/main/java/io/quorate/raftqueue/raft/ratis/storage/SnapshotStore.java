@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.raft.ratis.storage;
 
-import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.StoredSnapshot;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

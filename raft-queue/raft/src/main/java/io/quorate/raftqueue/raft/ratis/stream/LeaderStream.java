@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.raft.ratis.stream;
 
-import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.link.route.Route;
 import io.quorate.raftqueue.thread.DaemonThreads;
+import io.quorate.raftqueue.tls.ClusterKey;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;

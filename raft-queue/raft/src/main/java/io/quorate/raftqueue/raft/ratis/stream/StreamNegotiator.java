@@ -1,8 +1,8 @@
 package io.quorate.raftqueue.raft.ratis.stream;
 
-import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.link.route.NodeTls;
 import io.quorate.raftqueue.thread.DaemonThreads;
+import io.quorate.raftqueue.tls.ClusterKey;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

@@ -3,11 +3,11 @@ package io.quorate.raftqueue.raft.ratis.group;
 import static io.quorate.raftqueue.raft.ratis.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.ratis.TestCluster;
 import io.quorate.raftqueue.raft.ratis.apply.LogCache;
 import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
 import io.quorate.raftqueue.raft.ratis.storage.OpenSegment;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.ref.WeakReference;

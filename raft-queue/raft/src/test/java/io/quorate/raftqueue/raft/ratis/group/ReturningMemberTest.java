@@ -3,13 +3,13 @@ package io.quorate.raftqueue.raft.ratis.group;
 import static io.quorate.raftqueue.raft.ratis.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.raftqueue.api.system.DurableFiles;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.RaftGroup.Standing;
 import io.quorate.raftqueue.raft.ratis.FaultyDisk;
 import io.quorate.raftqueue.raft.ratis.RatisNode;
 import io.quorate.raftqueue.raft.ratis.TestCluster;
 import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

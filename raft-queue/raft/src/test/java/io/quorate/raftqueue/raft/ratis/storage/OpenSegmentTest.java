@@ -3,7 +3,7 @@ package io.quorate.raftqueue.raft.ratis.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.raftqueue.api.system.DurableFiles;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

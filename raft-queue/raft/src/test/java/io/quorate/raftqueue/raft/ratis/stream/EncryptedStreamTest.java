@@ -2,7 +2,7 @@ package io.quorate.raftqueue.raft.ratis.stream;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.raftqueue.api.tls.ClusterKey;
+import io.quorate.raftqueue.tls.ClusterKey;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;

@@ -3,8 +3,8 @@ package io.quorate.raftqueue.raft.ratis.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.raftqueue.api.tls.ClusterKey;
 import io.quorate.raftqueue.thread.DaemonThreads;
+import io.quorate.raftqueue.tls.ClusterKey;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;

@@ -1,8 +1,0 @@
-/**
- * What all modules need of the operating system: durable files, text files, printable text and free
- * ports. Depends on no other package.
- */
-@NullMarked
-package io.quorate.raftqueue.api.system;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Keys and certificates for TLS between nodes and with clients. */
-@NullMarked
-package io.quorate.raftqueue.api.tls;
-
-import org.jspecify.annotations.NullMarked;
