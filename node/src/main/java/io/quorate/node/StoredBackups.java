@@ -1,8 +1,8 @@
 package io.quorate.node;
 
 import com.google.protobuf.ByteString;
-import io.quorate.admin.cli.BackupFormat;
-import io.quorate.admin.cli.BackupFormat.SavedQueue;
+import io.quorate.admin.cli.backup.BackupFormat;
+import io.quorate.admin.cli.backup.BackupFormat.SavedQueue;
 import io.quorate.admin.v1.BackupUpload;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.cluster.ReleaseException;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.quorate.admin.cli.Quorate;
-import io.quorate.admin.cli.Terminal;
+import io.quorate.admin.cli.text.Terminal;
 import io.quorate.node.config.NodeSettings;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -1,6 +1,7 @@
 package io.quorate.admin;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -63,6 +64,10 @@ class ArchitectureTest {
               "every client of the published API must be able to do what the command line does;"
                   + " only the key of a cluster is made before there is an API, and the version is"
                   + " that of the command line itself");
+
+  @ArchTest
+  static final ArchRule cliHasNoCycle =
+      slices().matching("io.quorate.admin.cli.(*)").should().beFreeOfCycles();
 
   @ArchTest
   static final ArchRule servicesKnowNoTransport =

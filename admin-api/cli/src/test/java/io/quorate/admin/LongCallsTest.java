@@ -3,7 +3,7 @@ package io.quorate.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.admin.cli.Quorate;
-import io.quorate.admin.cli.Terminal;
+import io.quorate.admin.cli.text.Terminal;
 import io.quorate.admin.definitions.AcceptingBridges;
 import io.quorate.admin.definitions.CatalogBroker;
 import io.quorate.admin.grpc.AdminServer;

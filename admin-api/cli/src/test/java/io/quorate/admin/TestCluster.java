@@ -1,7 +1,7 @@
 package io.quorate.admin;
 
 import io.quorate.admin.cli.Quorate;
-import io.quorate.admin.cli.Terminal;
+import io.quorate.admin.cli.text.Terminal;
 import io.quorate.admin.definitions.AcceptingBridges;
 import io.quorate.admin.grpc.AdminServer;
 import io.quorate.admin.service.AdminSettings;

@@ -1,5 +1,6 @@
 package io.quorate.admin.cli;
 
+import io.quorate.admin.cli.command.Pair;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;

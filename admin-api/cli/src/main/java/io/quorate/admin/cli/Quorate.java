@@ -1,36 +1,56 @@
 package io.quorate.admin.cli;
 
-import com.google.gson.JsonElement;
-import com.google.protobuf.Message;
-import io.grpc.MethodDescriptor;
+import io.quorate.admin.cli.backup.BackupCommand;
+import io.quorate.admin.cli.backup.TrashCommand;
+import io.quorate.admin.cli.client.AdminException;
+import io.quorate.admin.cli.client.Connector;
+import io.quorate.admin.cli.client.ExitCodes;
+import io.quorate.admin.cli.client.Startup;
+import io.quorate.admin.cli.cluster.AuditCommand;
+import io.quorate.admin.cli.cluster.ClusterCommand;
+import io.quorate.admin.cli.cluster.DoctorCommand;
+import io.quorate.admin.cli.cluster.NodeCommand;
+import io.quorate.admin.cli.cluster.ReportCommand;
+import io.quorate.admin.cli.cluster.SettingsCommand;
+import io.quorate.admin.cli.cluster.ShardCommand;
+import io.quorate.admin.cli.command.RootCommand;
+import io.quorate.admin.cli.definitions.BridgeCommand;
+import io.quorate.admin.cli.definitions.DefinitionsCommand;
+import io.quorate.admin.cli.definitions.MigrateCommand;
+import io.quorate.admin.cli.definitions.PolicyCommand;
+import io.quorate.admin.cli.definitions.UserCommand;
+import io.quorate.admin.cli.definitions.VhostCommand;
+import io.quorate.admin.cli.flow.BindingCommand;
+import io.quorate.admin.cli.flow.ChannelCommand;
+import io.quorate.admin.cli.flow.ConnectionCommand;
+import io.quorate.admin.cli.flow.ConsumerCommand;
+import io.quorate.admin.cli.flow.ExchangeCommand;
+import io.quorate.admin.cli.queue.MessageCommand;
+import io.quorate.admin.cli.queue.QueueCommand;
+import io.quorate.admin.cli.queue.StreamCommand;
+import io.quorate.admin.cli.queue.TopCommand;
+import io.quorate.admin.cli.text.Screen;
+import io.quorate.admin.cli.text.Table;
+import io.quorate.admin.cli.text.Terminal;
 import io.quorate.raftqueue.api.cluster.Release;
 import java.io.PrintWriter;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.Stack;
-import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IParameterPreprocessor;
 import picocli.CommandLine.IVersionProvider;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
-import picocli.CommandLine.Spec;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The command {@code quorate}: inspects and administers a cluster through any of its nodes. */
@@ -63,10 +83,10 @@ import picocli.CommandLine.UnmatchedArgumentException;
       "  quorate shard transfer-leader 0 2",
       "  quorate --endpoint 10.0.0.1:7671,10.0.0.2:7671 shard list"
     })
-public final class Quorate implements Runnable {
+public final class Quorate extends RootCommand implements Runnable {
 
   /** The environment variable that names the endpoints. */
-  public static final String ENVIRONMENT_VARIABLE = "QUORATE_ADMIN";
+  public static final String ENVIRONMENT_VARIABLE = Connector.ENDPOINTS_VARIABLE;
 
   private static final List<Class<?>> COMMANDS =
       List.of(
@@ -96,24 +116,6 @@ public final class Quorate implements Runnable {
           MigrateCommand.class,
           CompletionCommand.class);
 
-  /** Output formats. */
-  enum Output {
-    table,
-    json
-  }
-
-  @Spec
-  @SuppressWarnings("NullAway.Init")
-  private CommandSpec spec;
-
-  @Option(
-      names = "--output",
-      paramLabel = "FORMAT",
-      defaultValue = "table",
-      scope = ScopeType.INHERIT,
-      description = "Output format: table or json (default: ${DEFAULT-VALUE}).")
-  private Output output = Output.table;
-
   @Option(
       names = "--watch",
       paramLabel = "SECONDS",
@@ -125,13 +127,8 @@ public final class Quorate implements Runnable {
               + " a number.")
   private @Nullable Integer watchSeconds;
 
-  @Mixin private Connector connector;
-
-  private final Terminal terminal;
-
   Quorate(Map<String, String> environment, Terminal terminal) {
-    this.connector = new Connector(environment, terminal);
-    this.terminal = terminal;
+    super(environment, terminal);
   }
 
   /** The next argument is the value only if it is a number: it can be the name of a queue. */
@@ -256,129 +253,6 @@ public final class Quorate implements Runnable {
         spec.commandLine(),
         "missing command: expected cluster, node, shard, queue, stream, trash, exchange, binding, connection,"
             + " channel, consumer, message, top, audit, report, policy, bridge, user, vhost, definitions, backup or migrate");
-  }
-
-  /** Makes an idempotent call. */
-  <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
-    try (AdminClient client = connect()) {
-      return client.call(method, request);
-    }
-  }
-
-  /** Prints a reply as a text or as JSON. */
-  void print(Message reply, Consumer<PrintWriter> text) {
-    print(text, () -> ProtoJson.toJson(reply));
-  }
-
-  /** As {@link #print}, for one line of text. */
-  void printLine(Message reply, String line) {
-    print(reply, out -> out.println(Table.printable(line)));
-  }
-
-  /**
-   * As {@link #print}, for a list.
-   *
-   * @param isTruncated whether the node had more than its reply has
-   */
-  void printList(Message reply, Table<?> list, boolean isTruncated) {
-    print(reply, list::print);
-    if (isTruncated && !isJson()) {
-      printNote("the list is truncated after " + list.size() + "; narrow it with an option");
-    }
-  }
-
-  /** Prints in the requested format. */
-  void print(Consumer<PrintWriter> table, Supplier<JsonElement> json) {
-    PrintWriter out = spec.commandLine().getOut();
-    switch (output) {
-      case table -> table.accept(out);
-      case json -> out.println(ProtoJson.print(json.get()));
-    }
-  }
-
-  /**
-   * Makes a change after which something is lost. Asks first if there is a terminal.
-   *
-   * @param request for the change, or with true only for its plan
-   * @param loss what the change does, from the reply to the plan; null if there is nothing to lose
-   * @param done what to print afterwards
-   */
-  <Q, T extends Message> void delete(
-      Deletion options,
-      MethodDescriptor<Q, T> method,
-      Function<Boolean, Q> request,
-      Function<T, @Nullable String> loss,
-      Function<T, String> done) {
-    delete(options, method, request, loss, done, reply -> null);
-  }
-
-  /**
-   * @param undo a second line that tells how to undo the change; null without one
-   */
-  <Q, T extends Message> void delete(
-      Deletion options,
-      MethodDescriptor<Q, T> method,
-      Function<Boolean, Q> request,
-      Function<T, @Nullable String> loss,
-      Function<T, String> done,
-      Function<T, @Nullable String> undo) {
-    try (AdminClient client = connect()) {
-      if (options.plan || (!options.yes && terminal.isPresent())) {
-        T plan = client.call(method, request.apply(true));
-        String lost = loss.apply(plan);
-        if (options.plan) {
-          printLine(plan, lost == null ? done.apply(plan) : "this would " + lost);
-          return;
-        }
-        if (lost != null) {
-          confirm(options, lost);
-        }
-      }
-      T reply = client.call(method, request.apply(false));
-      print(
-          reply,
-          out ->
-              Stream.of(done.apply(reply), undo.apply(reply))
-                  .filter(Objects::nonNull)
-                  .map(Table::printable)
-                  .forEach(out::println));
-    }
-  }
-
-  /** Asks, if there is a terminal, and ends the command unless the user agrees. */
-  void confirm(Deletion options, String effect) {
-    if (!options.yes && terminal.isPresent() && !isConfirmed(effect)) {
-      throw AdminException.failed("nothing has changed");
-    }
-  }
-
-  private boolean isConfirmed(String loss) {
-    String answer =
-        terminal.ask(Table.printable("This will " + loss + ". Continue? [y/N] "), false);
-    return answer != null && Set.of("y", "yes").contains(answer.strip().toLowerCase(Locale.ROOT));
-  }
-
-  /** What follows the result of a change that was not made. */
-  static String onlyPlanned(boolean plan) {
-    return plan ? " (only a plan)" : "";
-  }
-
-  boolean isJson() {
-    return output == Output.json;
-  }
-
-  /** Prints a note to the standard error. */
-  void printNote(String text) {
-    spec.commandLine().getErr().println("quorate: " + Table.printable(text));
-  }
-
-  AdminClient connect() {
-    return connector.connect();
-  }
-
-  /** Reads a password from the terminal, without an echo. */
-  String ask(String question) {
-    return connector.ask(question);
   }
 
   private static int usage(ParameterException e, String[] args) {

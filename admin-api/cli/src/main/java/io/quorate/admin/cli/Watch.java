@@ -1,5 +1,10 @@
 package io.quorate.admin.cli;
 
+import io.quorate.admin.cli.client.AdminException;
+import io.quorate.admin.cli.client.ExitCodes;
+import io.quorate.admin.cli.text.Screen;
+import io.quorate.admin.cli.text.Table;
+import io.quorate.admin.cli.text.Terminal;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;

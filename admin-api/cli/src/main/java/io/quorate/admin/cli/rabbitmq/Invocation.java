@@ -6,7 +6,7 @@ import com.google.gson.GsonBuilder;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParseException;
 import com.google.gson.Strictness;
-import io.quorate.admin.cli.Passwords;
+import io.quorate.admin.cli.command.Passwords;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

@@ -4,7 +4,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
-import io.quorate.admin.cli.Table;
+import io.quorate.admin.cli.text.Table;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.regex.Pattern;

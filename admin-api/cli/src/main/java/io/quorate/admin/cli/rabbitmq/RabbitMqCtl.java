@@ -1,8 +1,8 @@
 package io.quorate.admin.cli.rabbitmq;
 
-import io.quorate.admin.cli.PrintableWriter;
 import io.quorate.admin.cli.RabbitMqHints;
-import io.quorate.admin.cli.Table;
+import io.quorate.admin.cli.text.PrintableWriter;
+import io.quorate.admin.cli.text.Table;
 import io.quorate.raftqueue.api.cluster.Release;
 import java.io.BufferedReader;
 import java.io.Console;

@@ -2,7 +2,7 @@ package io.quorate.admin.cli.rabbitmq;
 
 import static io.quorate.admin.cli.rabbitmq.NodeApi.path;
 
-import io.quorate.admin.cli.Table;
+import io.quorate.admin.cli.text.Table;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;

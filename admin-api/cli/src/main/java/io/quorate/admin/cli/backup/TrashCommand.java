@@ -1,0 +1,223 @@
+package io.quorate.admin.cli.backup;
+
+import static io.quorate.admin.cli.text.Words.count;
+
+import io.quorate.admin.cli.client.AdminClient;
+import io.quorate.admin.cli.client.AdminException;
+import io.quorate.admin.cli.command.CommandGroup;
+import io.quorate.admin.cli.command.Deletion;
+import io.quorate.admin.cli.command.VhostFilter;
+import io.quorate.admin.cli.command.VhostOption;
+import io.quorate.admin.v1.DropTrashEntriesRequest;
+import io.quorate.admin.v1.DropTrashEntriesResponse;
+import io.quorate.admin.v1.GetTrashEntryRequest;
+import io.quorate.admin.v1.ListTrashRequest;
+import io.quorate.admin.v1.ListTrashResponse;
+import io.quorate.admin.v1.TrashEntry;
+import io.quorate.admin.v1.TrashServiceGrpc;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code quorate trash …} */
+@Command(name = "trash", description = "The trash: undo a purge or a deletion.")
+public final class TrashCommand extends CommandGroup {
+
+  static final String TO =
+      "Restore into this queue, and declare it if it is missing (default: the old name).";
+
+  /** So many entries are dropped by one call, well within its timeout. */
+  private static final int DROPS_AT_ONCE = 200;
+
+  /** Which entries a command means. */
+  static final class Choice {
+    @Parameters(
+        arity = "0..1",
+        paramLabel = "QUEUE",
+        defaultValue = "",
+        description = "Take the latest entry of the queue with this name.")
+    private String queue = "";
+
+    @Option(names = "--id", paramLabel = "ID", description = "Take the entry with this id instead.")
+    private @Nullable String id;
+
+    @Option(
+        names = "--deleted-vhost",
+        description = "Choose among the entries of a deleted virtual host of that name.")
+    private boolean isOfDeletedVhost;
+
+    @Mixin private VhostOption vhost = new VhostOption();
+  }
+
+  @Command(
+      name = "list",
+      description = "List what purges and deletions have removed, the latest first.")
+  void list(
+      @Parameters(
+              arity = "0..1",
+              paramLabel = "QUEUE",
+              defaultValue = "",
+              description = "Only the entries of the queues with this name.")
+          String queue,
+      @Mixin VhostFilter vhost) {
+    ListTrashResponse reply =
+        root.call(
+            TrashServiceGrpc.getListTrashMethod(),
+            ListTrashRequest.newBuilder().setVhost(vhost.name).setQueue(queue).build());
+    root.printList(reply, TrashText.table(reply.getEntriesList()), false);
+    if (reply.getSilentShardsCount() > 0) {
+      root.printNote(silence(reply));
+    }
+  }
+
+  private static String silence(ListTrashResponse reply) {
+    return "entries may be missing, because these shards have not answered: "
+        + reply.getSilentShardsList();
+  }
+
+  @Command(
+      name = "show",
+      description = "Show an entry with the arguments and bindings of its queue.")
+  void show(@Mixin Choice choice) {
+    try (AdminClient client = root.connect()) {
+      TrashEntry entry = get(client, find(client, choice, false).get(0).getId());
+      root.print(entry, out -> TrashText.print(entry, out));
+    }
+  }
+
+  @Command(
+      name = "restore",
+      description = {
+        "Return the messages of an entry: each once and in order, behind those that the queue has.",
+        "",
+        "A deleted queue returns with its arguments and bindings. The cluster goes on if the"
+            + " command ends early, and repeating the command is safe."
+      })
+  void restore(
+      @Mixin Choice choice,
+      @Option(names = "--to", paramLabel = "QUEUE", defaultValue = "", description = TO) String to,
+      @Option(
+              names = "--all",
+              description = "With --deleted-vhost: take each queue that its deletion has removed.")
+          boolean isForAll) {
+    if (isForAll && (!choice.isOfDeletedVhost || !to.isEmpty())) {
+      throw invalid("--all: expected --deleted-vhost too, and no --to");
+    }
+    try (AdminClient client = root.connect()) {
+      List<TrashEntry> entries = find(client, choice, isForAll);
+      new TrashRestores(root, client).run(isForAll ? ofLastDeletion(entries) : entries, to);
+    }
+    if (isForAll) {
+      root.printNote(
+          "the trash has no exchanges, policies or permissions: give users access again with 'quorate user grant'");
+    }
+  }
+
+  /**
+   * Earlier purges in the virtual host, and earlier virtual hosts of its name, stay as they are.
+   */
+  private static List<TrashEntry> ofLastDeletion(List<TrashEntry> entries) {
+    List<TrashEntry> deleted =
+        entries.stream().filter(entry -> entry.getCause().equals("vhost_deleted")).toList();
+    if (deleted.isEmpty()) {
+      throw AdminException.failed(
+          "the deletion of the virtual host has left no entry; see 'quorate trash list'");
+    }
+    return deleted.stream()
+        .filter(entry -> entry.getTimeMs() == deleted.get(0).getTimeMs())
+        .toList();
+  }
+
+  @Command(name = "drop", description = "Remove an entry with its messages for ever.")
+  void drop(
+      @Mixin Choice choice,
+      @Option(
+              names = "--all",
+              description =
+                  "Take all entries of the queue, or without one all of the virtual host.")
+          boolean isForAll,
+      @Mixin Deletion options) {
+    try (AdminClient client = root.connect()) {
+      List<TrashEntry> entries = find(client, choice, isForAll);
+      long messages = entries.stream().mapToLong(TrashEntry::getRemaining).sum();
+      String what =
+          "%s with %s"
+              .formatted(
+                  entries.size() == 1
+                      ? "entry " + entries.get(0).getId()
+                      : entries.size() + " entries",
+                  count(messages, "message"));
+      if (!options.plan) {
+        root.confirm(options, "drop " + what + " for ever");
+        List<String> ids = entries.stream().map(TrashEntry::getId).toList();
+        for (int from = 0; from < ids.size(); from += DROPS_AT_ONCE) {
+          client.call(
+              TrashServiceGrpc.getDropTrashEntriesMethod(),
+              DropTrashEntriesRequest.newBuilder()
+                  .addAllIds(ids.subList(from, Math.min(ids.size(), from + DROPS_AT_ONCE)))
+                  .build());
+        }
+      }
+      root.printLine(
+          DropTrashEntriesResponse.newBuilder()
+              .setEntries(entries.size())
+              .setMessages(messages)
+              .build(),
+          (options.plan ? "this would drop " : "dropped ") + what);
+    }
+  }
+
+  static TrashEntry get(AdminClient client, String id) {
+    return client.call(
+        TrashServiceGrpc.getGetTrashEntryMethod(),
+        GetTrashEntryRequest.newBuilder().setId(id).build());
+  }
+
+  /**
+   * A list waits only briefly for a shard, which is not enough during an election or after a start.
+   */
+  private ListTrashResponse listAll(AdminClient client, String vhost, String queue) {
+    ListTrashRequest request =
+        ListTrashRequest.newBuilder().setVhost(vhost).setQueue(queue).build();
+    RestoreWait wait = new RestoreWait(root, 0);
+    while (true) {
+      ListTrashResponse reply = client.call(TrashServiceGrpc.getListTrashMethod(), request);
+      if (reply.getSilentShardsCount() == 0) {
+        return reply;
+      } else if (wait.hasStalled()) {
+        throw AdminException.failed(silence(reply)).withHint("try again, or use --id");
+      }
+      wait.pause();
+    }
+  }
+
+  /** Returns at least one entry, the latest first. */
+  private List<TrashEntry> find(AdminClient client, Choice choice, boolean isForAll) {
+    if ((choice.id == null) == (choice.queue.isEmpty() && !isForAll)) {
+      throw invalid("invalid choice of an entry: expected either the name of a queue or --id");
+    }
+    if (choice.id != null) {
+      return List.of(get(client, choice.id));
+    }
+    String vhost = choice.vhost.name.isEmpty() ? "/" : choice.vhost.name;
+    ListTrashResponse reply = listAll(client, vhost, choice.queue);
+    List<TrashEntry> found =
+        reply.getEntriesList().stream()
+            .filter(entry -> entry.getVhostDeleted() == choice.isOfDeletedVhost)
+            .toList();
+    if (found.isEmpty()) {
+      throw AdminException.failed(
+              "the trash has no entry %sin vhost '%s'"
+                  .formatted(
+                      choice.queue.isEmpty() ? "" : "of queue '" + choice.queue + "' ", vhost))
+          .withHint(
+              reply.getEntriesCount() > 0 && !choice.isOfDeletedVhost
+                  ? "add --deleted-vhost for those of the deleted virtual host of that name"
+                  : "see 'quorate trash list'");
+    }
+    return isForAll ? found : found.subList(0, 1);
+  }
+}

@@ -1,0 +1,102 @@
+package io.quorate.admin.cli.backup;
+
+import io.quorate.admin.cli.client.AdminClient;
+import io.quorate.admin.cli.client.AdminException;
+import io.quorate.admin.cli.client.ExitCodes;
+import io.quorate.admin.cli.command.RootCommand;
+import io.quorate.admin.cli.text.ProtoJson;
+import io.quorate.admin.v1.RestoreTrashEntryRequest;
+import io.quorate.admin.v1.RestoreTrashEntryResponse;
+import io.quorate.admin.v1.TrashEntry;
+import io.quorate.admin.v1.TrashServiceGrpc;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * {@code quorate trash restore}: begins the restores, waits for them, and prints their accounts.
+ */
+record TrashRestores(RootCommand root, AdminClient client) {
+
+  /** One entry that fails does not keep the others from returning. */
+  void run(List<TrashEntry> entries, String to) {
+    List<AdminException> failures = new ArrayList<>();
+    Map<TrashEntry, RestoreTrashEntryResponse> restores = new LinkedHashMap<>();
+    for (TrashEntry entry : entries) {
+      try {
+        restores.put(
+            entry,
+            client.call(
+                TrashServiceGrpc.getRestoreTrashEntryMethod(),
+                RestoreTrashEntryRequest.newBuilder().setId(entry.getId()).setTo(to).build()));
+      } catch (AdminException e) {
+        if (e.exitCode() == ExitCodes.UNREACHABLE) {
+          throw e;
+        }
+        failures.add(e);
+      }
+    }
+    restores.replaceAll(
+        (before, begun) -> begun.toBuilder().setEntry(awaitEnd(begun.getEntry())).build());
+    if (!restores.isEmpty()) {
+      print(restores);
+    }
+    restores.values().stream()
+        .map(RestoreTrashEntryResponse::getEntry)
+        .filter(entry -> entry.getRestored() < entry.getMessages())
+        .forEach(entry -> failures.add(unfinished(entry)));
+    if (!failures.isEmpty()) {
+      AdminException last = failures.remove(failures.size() - 1);
+      failures.forEach(failure -> root.printNote(failure.text()));
+      throw last;
+    }
+  }
+
+  private static boolean isRestoring(TrashEntry entry) {
+    return entry.getState().equals("restoring");
+  }
+
+  private TrashEntry awaitEnd(TrashEntry begun) {
+    RestoreWait wait = new RestoreWait(root, begun.getMessages());
+    while (true) {
+      TrashEntry entry;
+      try {
+        entry = wait.persist(() -> TrashCommand.get(client, begun.getId()));
+      } catch (AdminException e) {
+        throw e.withHint(
+            "the restore may go on: see 'quorate trash show --id %s'".formatted(begun.getId()));
+      }
+      wait.onProgress(entry.getRestored());
+      if (!isRestoring(entry) || wait.hasStalled()) {
+        return entry;
+      }
+      wait.pause();
+    }
+  }
+
+  private static AdminException unfinished(TrashEntry entry) {
+    return AdminException.failed(
+        (isRestoring(entry)
+                ? "the restore of entry %s waits, because %s; it goes on by itself, or --to sends the rest to another queue"
+                : "the restore of entry %s has stopped, because %s")
+            .formatted(
+                entry.getId(),
+                entry.getNote().isEmpty() ? "a shard does not answer" : entry.getNote()));
+  }
+
+  private void print(Map<TrashEntry, RestoreTrashEntryResponse> restores) {
+    root.print(
+        out ->
+            restores.forEach(
+                (before, after) ->
+                    TrashText.printAccount(
+                        after.getEntry().getRestored(),
+                        before.getMessages(),
+                        before.getRestored(),
+                        after.getEntry().getTarget(),
+                        after.getDefinitions(),
+                        out)),
+        () -> ProtoJson.listOf("restores", restores.values().stream().map(ProtoJson::toJson)));
+  }
+}

@@ -1,0 +1,139 @@
+package io.quorate.admin.cli.backup;
+
+import static io.quorate.admin.cli.text.Words.count;
+
+import io.quorate.admin.Structs;
+import io.quorate.admin.cli.text.Durations;
+import io.quorate.admin.cli.text.Table;
+import io.quorate.admin.v1.DeleteVhostResponse;
+import io.quorate.admin.v1.RestoredDefinitions;
+import io.quorate.admin.v1.TrashEntry;
+import io.quorate.admin.v1.UndoOffer;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** The trash and the accounts of restores, as text. */
+public final class TrashText {
+
+  private TrashText() {}
+
+  /** Null if nothing was removed. */
+  public static @Nullable String undo(UndoOffer offer) {
+    if (!offer.getEntry().isEmpty()) {
+      return "to undo this: quorate trash restore --id " + offer.getEntry();
+    }
+    return offer.getObstacle().isEmpty()
+        ? null
+        : "this cannot be undone, because " + offer.getObstacle();
+  }
+
+  public static @Nullable String undoOfVhost(String vhost, DeleteVhostResponse deleted) {
+    if (deleted.getTrashEntries() == 0) {
+      return null;
+    }
+    String word = vhost.matches("[\\w./-]+") ? vhost : "'" + vhost.replace("'", "'\\''") + "'";
+    String offer =
+        deleted.getUndoObstacle().isEmpty()
+            ? "to restore its %s with messages".formatted(count(deleted.getTrashEntries(), "queue"))
+            : "some or all of its messages are lost, because %s; to restore any others"
+                .formatted(deleted.getUndoObstacle());
+    return "%s, import its definitions if you have an export, and run: quorate trash restore --deleted-vhost --all --vhost=%s"
+        .formatted(offer, word);
+  }
+
+  static Table<TrashEntry> table(List<TrashEntry> entries) {
+    return new Table<>(entries)
+        .left("ID", TrashEntry::getId)
+        .left("VHOST", TrashText::vhost)
+        .left("QUEUE", TrashEntry::getQueue)
+        .right("MESSAGES", TrashEntry::getMessages)
+        .left("CAUSE", TrashEntry::getCause)
+        .left("BY", TrashText::user)
+        .left("TIME", entry -> Durations.moment(entry.getTimeMs()))
+        .left("STATE", TrashText::state);
+  }
+
+  static void print(TrashEntry entry, PrintWriter out) {
+    BiConsumer<String, String> line =
+        (name, text) -> out.printf("%-10s %s%n", name + ":", Table.printable(text));
+    line.accept("Entry", entry.getId());
+    line.accept("Queue", entry.getQueue() + " (" + entry.getType() + ")");
+    line.accept("Vhost", vhost(entry));
+    line.accept(
+        "Cause",
+        "%s by %s at %s"
+            .formatted(entry.getCause(), user(entry), Durations.moment(entry.getTimeMs())));
+    line.accept("Expires", Durations.moment(entry.getExpiresMs()));
+    line.accept("State", state(entry));
+    line.accept(
+        "Messages",
+        "%d, of which %d are restored and %d remain"
+            .formatted(entry.getMessages(), entry.getRestored(), entry.getRemaining()));
+    line.accept("Bytes", Long.toString(entry.getBytes()));
+    Structs.toMap(entry.getArguments())
+        .forEach((name, value) -> line.accept("Argument", name + "=" + value));
+    entry
+        .getBindingsList()
+        .forEach(
+            one ->
+                line.accept(
+                    "Binding",
+                    "from %s with the key '%s'".formatted(one.getSource(), one.getRoutingKey())
+                        + (one.getArguments().getFieldsCount() == 0
+                            ? ""
+                            : " and " + Structs.toMap(one.getArguments()))));
+  }
+
+  private static String vhost(TrashEntry entry) {
+    return entry.getVhost() + (entry.getVhostDeleted() ? " (deleted)" : "");
+  }
+
+  private static String user(TrashEntry entry) {
+    return !entry.hasUser()
+        ? "(broker)"
+        : entry.getUser().isEmpty() ? "(operator)" : entry.getUser();
+  }
+
+  private static String state(TrashEntry entry) {
+    return entry.getState()
+        + (entry.getState().startsWith("restor") ? " into " + entry.getTarget() : "")
+        + (entry.getNote().isEmpty() ? "" : ": " + entry.getNote());
+  }
+
+  /**
+   * @param earlier how many of the restored messages an earlier command had returned
+   */
+  static void printAccount(
+      long restored,
+      long all,
+      long earlier,
+      String target,
+      RestoredDefinitions definitions,
+      PrintWriter out) {
+    out.println(
+        Table.printable(
+            String.format(
+                Locale.ROOT,
+                "restored %,d of %s into %squeue %s",
+                restored,
+                count(all, "message"),
+                definitions.getQueueDeclared() ? "the new " : "",
+                target)));
+    if (earlier > 0) {
+      out.printf(
+          Locale.ROOT, "  %,d of them had returned before, and were not added again%n", earlier);
+    }
+    int bindings = definitions.getBindings() + definitions.getBindingsSkipped();
+    if (bindings > 0) {
+      out.printf(
+          Locale.ROOT,
+          "restored %,d of %s%n",
+          definitions.getBindings(),
+          count(bindings, "binding"));
+    }
+    definitions.getReasonsList().forEach(reason -> out.println("  " + Table.printable(reason)));
+  }
+}

@@ -1,0 +1,29 @@
+package io.quorate.admin.cli.command;
+
+import io.quorate.admin.v1.UndoOffer;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** Whether a purge or a deletion passes the trash by. */
+public final class ForeverOption {
+
+  @Option(
+      names = "--forever",
+      description = "Remove the messages at once, so that the trash cannot restore them.")
+  public boolean isSet;
+
+  /** What the question before the change has to add. */
+  public String warning(UndoOffer plan) {
+    if (isSet) {
+      return " for ever";
+    }
+    return plan.getObstacle().isEmpty() ? "" : " for ever, because " + plan.getObstacle();
+  }
+
+  /** What the answer has to add; null for nothing. */
+  public @Nullable String advice(@Nullable String undo) {
+    return isSet
+        ? "what was purged or deleted earlier stays in the trash: see 'quorate trash list' and 'quorate trash drop'"
+        : undo;
+  }
+}

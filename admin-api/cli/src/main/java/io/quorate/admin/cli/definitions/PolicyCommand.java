@@ -1,0 +1,160 @@
+package io.quorate.admin.cli.definitions;
+
+import io.quorate.admin.cli.command.CommandGroup;
+import io.quorate.admin.cli.command.Deletion;
+import io.quorate.admin.cli.command.TypedValues;
+import io.quorate.admin.cli.command.VhostOption;
+import io.quorate.admin.cli.text.Table;
+import io.quorate.admin.cli.text.Words;
+import io.quorate.admin.v1.DeletePolicyRequest;
+import io.quorate.admin.v1.ListPoliciesRequest;
+import io.quorate.admin.v1.ListPoliciesResponse;
+import io.quorate.admin.v1.Policy;
+import io.quorate.admin.v1.PolicyServiceGrpc;
+import io.quorate.admin.v1.PolicySetting;
+import io.quorate.admin.v1.SetPolicyRequest;
+import io.quorate.admin.v1.SetPolicyResponse;
+import java.util.List;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code quorate policy …} */
+@Command(name = "policy", description = "Policies: settings for all queues whose name matches.")
+public final class PolicyCommand extends CommandGroup {
+
+  @Command(name = "list", description = "List the policies in the order in which they are tried.")
+  void list() {
+    ListPoliciesResponse reply =
+        root.call(
+            PolicyServiceGrpc.getListPoliciesMethod(), ListPoliciesRequest.getDefaultInstance());
+    root.print(reply, table(reply.getPoliciesList())::print);
+  }
+
+  @Command(
+      name = "set",
+      description = {
+        "Create or replace a policy. Existing queues follow it at once.",
+        "",
+        "A queue has the policy of the highest priority that matches its name, merged with its"
+            + " arguments: of two limits the lower one counts."
+      },
+      footer = {
+        "  quorate policy set events '^events\\.' message-ttl=60000 max-length=100000",
+        "  quorate policy set limit . max-length=1000000 --operator"
+      })
+  void set(
+      @Parameters(paramLabel = "NAME", description = "Name of the policy.") String name,
+      @Parameters(
+              paramLabel = "PATTERN",
+              description = "A regular expression (RE2), found anywhere in the name of a queue.")
+          String pattern,
+      @Parameters(
+              paramLabel = "KEY=VALUE",
+              arity = "1..*",
+              description = "Settings, such as message-ttl=60000.")
+          List<String> settings,
+      @Mixin VhostOption vhost,
+      @Option(
+              names = "--priority",
+              paramLabel = "N",
+              defaultValue = "0",
+              description = "The highest priority wins (default: ${DEFAULT-VALUE}).")
+          int priority,
+      @Option(
+              names = "--apply-to",
+              paramLabel = "KIND",
+              defaultValue = "queues",
+              description =
+                  "queues, classic_queues, quorum_queues, streams, exchanges or all (default:"
+                      + " ${DEFAULT-VALUE}).")
+          String appliesTo,
+      @Option(
+              names = "--operator",
+              description = "An operator policy: it can only lower the limits of others.")
+          boolean operator,
+      @Option(names = "--plan", description = Words.PLAN) boolean plan) {
+    Policy.Builder policy =
+        Policy.newBuilder()
+            .setVhost(vhost.name)
+            .setName(name)
+            .setOperator(operator)
+            .setPattern(pattern)
+            .setAppliesTo(appliesTo)
+            .setPriority(priority);
+    settings.forEach(setting -> policy.addSettings(parse(setting)));
+    SetPolicyRequest request =
+        SetPolicyRequest.newBuilder().setPolicy(policy).setPlan(plan).build();
+    SetPolicyResponse reply = root.call(PolicyServiceGrpc.getSetPolicyMethod(), request);
+    String matches =
+        appliesTo.equals("exchanges")
+            ? " for exchanges"
+            : ", and matches " + Words.count(reply.getQueues(), "queue");
+    root.printLine(
+        reply,
+        "policy %s is set%s in virtual host '%s'%s"
+            .formatted(name, matches, vhost.name, Words.onlyPlanned(plan)));
+    reply.getWarningsList().forEach(root::printNote);
+  }
+
+  private PolicySetting parse(String setting) {
+    int equals = setting.indexOf('=');
+    if (equals < 1) {
+      throw invalid("invalid setting: expected KEY=VALUE, got '" + setting + "'");
+    }
+    PolicySetting.Builder parsed = PolicySetting.newBuilder().setKey(setting.substring(0, equals));
+    String value = setting.substring(equals + 1);
+    if (TypedValues.isTextOfPolicy(parsed.getKey())) {
+      return parsed.setText(value).build();
+    }
+    try {
+      return parsed.setNumber(Long.parseLong(value)).build();
+    } catch (NumberFormatException e) {
+      return parsed.setText(value).build();
+    }
+  }
+
+  @Command(name = "delete", description = "Delete a policy. One that does not exist is no error.")
+  void delete(
+      @Parameters(paramLabel = "NAME", description = "Name of the policy.") String name,
+      @Mixin VhostOption vhost,
+      @Option(names = "--operator", description = "The operator policy of this name.")
+          boolean operator,
+      @Mixin Deletion options) {
+    DeletePolicyRequest.Builder request =
+        DeletePolicyRequest.newBuilder().setVhost(vhost.name).setName(name).setOperator(operator);
+    root.delete(
+        options,
+        PolicyServiceGrpc.getDeletePolicyMethod(),
+        plan -> request.setPlan(plan).build(),
+        plan ->
+            plan.getMissing()
+                ? null
+                : "delete policy %s, which %s"
+                    .formatted(
+                        name,
+                        plan.getQueues() == 1
+                            ? "1 queue has"
+                            : Words.count(plan.getQueues(), "queue") + " have"),
+        reply -> "policy " + name + (reply.getMissing() ? " does not exist" : " is deleted"));
+  }
+
+  private static Table<Policy> table(List<Policy> policies) {
+    return new Table<>(policies)
+        .left("VHOST", Policy::getVhost)
+        .left("NAME", Policy::getName)
+        .left("KIND", policy -> policy.getOperator() ? "operator" : "user")
+        .right("PRIORITY", Policy::getPriority)
+        .left("APPLIES TO", Policy::getAppliesTo)
+        .left("PATTERN", Policy::getPattern)
+        .left("SETTINGS", PolicyCommand::settings);
+  }
+
+  private static String settings(Policy policy) {
+    return policy.getSettingsList().stream()
+        .map(one -> one.getKey() + "=" + (one.hasNumber() ? one.getNumber() : one.getText()))
+        .collect(Collectors.joining(" "));
+  }
+}

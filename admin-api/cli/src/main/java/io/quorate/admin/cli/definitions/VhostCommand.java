@@ -1,0 +1,177 @@
+package io.quorate.admin.cli.definitions;
+
+import io.quorate.admin.cli.backup.TrashText;
+import io.quorate.admin.cli.client.AdminException;
+import io.quorate.admin.cli.command.CommandGroup;
+import io.quorate.admin.cli.command.Deletion;
+import io.quorate.admin.cli.command.ForeverOption;
+import io.quorate.admin.cli.text.Table;
+import io.quorate.admin.cli.text.Words;
+import io.quorate.admin.v1.AccessServiceGrpc;
+import io.quorate.admin.v1.DeleteVhostRequest;
+import io.quorate.admin.v1.DeleteVhostResponse;
+import io.quorate.admin.v1.ListVhostsRequest;
+import io.quorate.admin.v1.ListVhostsResponse;
+import io.quorate.admin.v1.PutVhostRequest;
+import io.quorate.admin.v1.PutVhostResponse;
+import io.quorate.admin.v1.UndoOffer;
+import io.quorate.admin.v1.Vhost;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code quorate vhost …} */
+@Command(name = "vhost", description = "Virtual hosts: each has its own exchanges and queues.")
+public final class VhostCommand extends CommandGroup {
+
+  @Command(name = "list", description = "List the virtual hosts.")
+  void list() {
+    ListVhostsResponse reply =
+        root.call(AccessServiceGrpc.getListVhostsMethod(), ListVhostsRequest.getDefaultInstance());
+    Table<Vhost> table =
+        new Table<>(reply.getVhostsList())
+            .left("NAME", Vhost::getName)
+            .left("DESCRIPTION", Vhost::getDescription)
+            .left("TAGS", one -> String.join(", ", one.getTagsList()))
+            .left(
+                "QUEUE TYPE",
+                one -> one.getDefaultQueueType().isEmpty() ? "classic" : one.getDefaultQueueType())
+            .left("LIMITS", one -> UserCommand.limits(one.getLimitsMap()));
+    if (reply.getVhostsList().stream().anyMatch(one -> one.getRetryCounts().equals("failures"))) {
+      table.left("RETRY COUNTS", Vhost::getRetryCounts);
+    }
+    if (reply.getVhostsList().stream().anyMatch(Vhost::hasUsedBytes)) {
+      table.left("USED BYTES", one -> one.hasUsedBytes() ? Long.toString(one.getUsedBytes()) : "");
+    }
+    root.print(reply, table::print);
+  }
+
+  @Command(
+      name = "add",
+      aliases = "set",
+      description = {
+        "Create a virtual host, or change what the options name.",
+        "The user that creates it gets all permissions for it."
+      })
+  void add(
+      @Parameters(paramLabel = "NAME", description = "Name of the virtual host.") String name,
+      @Option(
+              names = "--limit",
+              paramLabel = "NAME=NUMBER",
+              description = "max-queues, max-connections or max-bytes; -1 removes the limit.")
+          Map<String, Long> limits,
+      @Option(names = "--description", paramLabel = "TEXT", description = "For users.")
+          @Nullable String text,
+      @Option(
+              names = "--tag",
+              paramLabel = "TAG",
+              description = "For users. Can be repeated; replaces the tags. \"\" removes them.")
+          @Nullable List<String> tags,
+      @Option(
+              names = "--queue-type",
+              paramLabel = "TYPE",
+              description =
+                  "The type of new durable queues that are declared without one: classic or"
+                      + " quorum.")
+          @Nullable String queueType,
+      @Option(
+              names = "--protected",
+              arity = "1",
+              paramLabel = "true|false",
+              description = "Whether the deletion of the virtual host is refused.")
+          @Nullable Boolean isProtected,
+      @Option(
+              names = "--retry-counts",
+              paramLabel = "all|failures",
+              description =
+                  "Which requeues count towards a delivery limit: all, as in RabbitMQ 4.2, or only failed deliveries, as in RabbitMQ 4.3.")
+          @Nullable String retryCounts,
+      @Mixin Deletion options) {
+    PutVhostRequest.Builder request =
+        PutVhostRequest.newBuilder()
+            .setName(name)
+            .setPlan(options.plan)
+            .putAllLimits(limits == null ? Map.of() : limits);
+    if (text != null) {
+      request.setDescription(text);
+    }
+    if (tags != null) {
+      request.getTagsBuilder().addAllValues(tags.stream().filter(tag -> !tag.isEmpty()).toList());
+    }
+    if (isProtected != null) {
+      request.setProtectedFromDeletion(isProtected);
+    }
+    if (queueType != null) {
+      request.setDefaultQueueType(queueType);
+    }
+    if (retryCounts != null) {
+      announce(request.setRetryCounts(retryCounts).build(), options);
+    }
+    PutVhostResponse reply = root.call(AccessServiceGrpc.getPutVhostMethod(), request.build());
+    root.printLine(reply, "vhost " + name + " is set" + Words.onlyPlanned(options.plan));
+  }
+
+  /** Says what a change of the retry rule costs, before it is made. */
+  private void announce(PutVhostRequest change, Deletion options) {
+    ListVhostsResponse known =
+        root.call(AccessServiceGrpc.getListVhostsMethod(), ListVhostsRequest.getDefaultInstance());
+    if (known.getVhostsList().stream().anyMatch(one -> one.getRetryCounts().isEmpty())) {
+      throw AdminException.failed(
+          "this node would ignore --retry-counts: expected release 0.5.0 or later");
+    }
+    String warning =
+        root.call(AccessServiceGrpc.getPutVhostMethod(), change.toBuilder().setPlan(true).build())
+            .getWarning();
+    if (!warning.isEmpty()) {
+      root.printNote(warning);
+      if (!options.plan) {
+        root.confirm(options, "remove those messages");
+      }
+    }
+  }
+
+  @Command(
+      name = "delete",
+      description = {
+        "Delete a virtual host with its queues and their messages, and close its connections.",
+        "One that does not exist is no error."
+      })
+  void delete(
+      @Parameters(paramLabel = "NAME", description = "Name of the virtual host.") String name,
+      @Mixin ForeverOption forever,
+      @Mixin Deletion options) {
+    DeleteVhostRequest.Builder request =
+        DeleteVhostRequest.newBuilder().setForever(forever.isSet).setName(name);
+    root.delete(
+        options,
+        AccessServiceGrpc.getDeleteVhostMethod(),
+        plan -> request.setPlan(plan).build(),
+        plan ->
+            plan.getMissing()
+                ? null
+                : "delete vhost " + name + " with " + contents(plan) + warning(plan, forever),
+        reply -> "vhost " + name + (reply.getMissing() ? " does not exist" : " is deleted"),
+        reply -> forever.advice(TrashText.undoOfVhost(name, reply)));
+  }
+
+  private static String warning(DeleteVhostResponse plan, ForeverOption forever) {
+    return forever.isSet || plan.getUndoObstacle().isEmpty()
+        ? forever.warning(UndoOffer.getDefaultInstance())
+        : ", some or all of them for ever, because " + plan.getUndoObstacle();
+  }
+
+  private static String contents(DeleteVhostResponse vhost) {
+    String queues = Words.count(vhost.getQueues(), "queue");
+    return vhost.getQueues() == 0
+        ? queues
+        : queues
+            + " and "
+            + (vhost.hasMessages()
+                ? Words.count(vhost.getMessages(), "message")
+                : "their messages");
+  }
+}

@@ -1,0 +1,153 @@
+package io.quorate.admin.cli.queue;
+
+import static io.quorate.admin.cli.text.Words.count;
+
+import io.quorate.admin.cli.client.AdminClient;
+import io.quorate.admin.cli.client.AdminException;
+import io.quorate.admin.cli.command.CommandGroup;
+import io.quorate.admin.cli.command.Deletion;
+import io.quorate.admin.cli.command.RootCommand;
+import io.quorate.admin.cli.command.VhostOption;
+import io.quorate.admin.cli.text.Table;
+import io.quorate.admin.v1.MessageServiceGrpc;
+import io.quorate.admin.v1.RepairAction;
+import io.quorate.admin.v1.RepairMessagesRequest;
+import io.quorate.admin.v1.RepairMessagesResponse;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The options of {@code quorate message delete}, {@code move} and {@code retry}, and their run. */
+final class MessageRepair {
+  private static final int MAX_NAMED = 1_000;
+
+  @Option(
+      names = "--position",
+      paramLabel = "N",
+      split = ",",
+      description = "A message, by the number that 'queue peek' shows. Can be repeated.")
+  private List<Long> positions = List.of();
+
+  @Option(
+      names = "--all",
+      description = "All ready and delayed messages, and waiting dead letters.")
+  private boolean isForAll;
+
+  @Option(names = "--from", paramLabel = "N", description = "With --all: from this position on.")
+  private long from;
+
+  @Option(names = "--last", paramLabel = "N", description = "With --all: up to this position.")
+  private long last;
+
+  @Mixin private VhostOption vhost = new VhostOption();
+  @Mixin private Deletion options = new Deletion();
+
+  void run(CommandGroup command, RepairAction action, String queue, String target) {
+    if (positions.isEmpty() != isForAll) {
+      throw command.invalid("expected either --position or --all");
+    }
+    RepairMessagesRequest.Builder request =
+        RepairMessagesRequest.newBuilder()
+            .setVhost(vhost.name)
+            .setQueue(queue)
+            .setAction(action)
+            .setTo(target)
+            .setAll(isForAll)
+            .addAllPositions(positions)
+            .setLastPosition(last);
+    RootCommand root = command.root;
+    try (AdminClient client = root.connect()) {
+      RepairMessagesResponse result =
+          whole(
+              request.setPlan(true),
+              part -> client.call(MessageServiceGrpc.getRepairMessagesMethod(), part));
+      if (!options.plan && result.getMessages() > 0) {
+        root.confirm(options, effect(request, result, false));
+        // Messages that come while the user thinks are not among those agreed to.
+        request.setPlan(false).setLastPosition(isForAll ? result.getLastPosition() : last);
+        result =
+            whole(
+                request,
+                part -> client.callOnce(MessageServiceGrpc.getRepairMessagesMethod(), part));
+      }
+      print(root, request, result);
+    }
+  }
+
+  /** Calls until nothing is left, and adds up the replies. */
+  private RepairMessagesResponse whole(
+      RepairMessagesRequest.Builder first,
+      Function<RepairMessagesRequest, RepairMessagesResponse> call) {
+    RepairMessagesRequest.Builder request = first.clone().setFromPosition(from);
+    RepairMessagesResponse.Builder all = RepairMessagesResponse.newBuilder();
+    do {
+      RepairMessagesResponse part;
+      try {
+        part = call.apply(request.build());
+      } catch (AdminException e) {
+        throw all.getMessages() == 0 || request.getPlan()
+            ? e
+            : e.withHint("earlier calls have done " + count(all.getMessages(), "message"));
+      }
+      all.setMessages(all.getMessages() + part.getMessages())
+          .setSkippedTotal(all.getSkippedTotal() + part.getSkippedTotal())
+          .setLastPosition(part.getLastPosition());
+      part.getSkippedList().stream()
+          .limit(MAX_NAMED - all.getSkippedCount())
+          .forEach(all::addSkipped);
+      part.getTargetsMap()
+          .forEach((name, got) -> all.putTargets(name, all.getTargetsOrDefault(name, 0) + got));
+      request.setFromPosition(part.getNextPosition()).setLastPosition(part.getLastPosition());
+    } while (request.getFromPosition() > 0);
+    return all.build();
+  }
+
+  private void print(
+      RootCommand root, RepairMessagesRequest.Builder request, RepairMessagesResponse result) {
+    String line = (options.plan ? "this would " : "") + effect(request, result, !options.plan);
+    root.print(
+        result,
+        out -> {
+          out.println(Table.printable(line));
+          result
+              .getSkippedList()
+              .forEach(
+                  one ->
+                      out.println(
+                          Table.printable(
+                              "skipped %d: %s".formatted(one.getPosition(), one.getText()))));
+        });
+    long skipped = result.getSkippedTotal();
+    if (!isForAll && skipped > 0) {
+      throw AdminException.failed("skipped %d of the chosen messages".formatted(skipped));
+    } else if (skipped > result.getSkippedCount()) {
+      root.printNote("skipped " + count(skipped, "message") + " in all");
+    }
+  }
+
+  private static String effect(
+      RepairMessagesRequest.Builder request, RepairMessagesResponse result, boolean isDone) {
+    String verb =
+        switch (request.getAction()) {
+          case REPAIR_ACTION_DELETE -> isDone ? "deleted" : "delete";
+          case REPAIR_ACTION_MOVE -> isDone ? "moved" : "move";
+          default -> isDone ? "retried" : "retry";
+        };
+    String targets =
+        new TreeMap<>(result.getTargetsMap())
+            .entrySet().stream()
+                .map(target -> target.getValue() + " to " + target.getKey())
+                .collect(Collectors.joining(", "));
+    return "%s %s of queue %s%s"
+        .formatted(
+            verb,
+            count(result.getMessages(), "message"),
+            request.getQueue(),
+            !request.getTo().isEmpty()
+                ? " to queue " + request.getTo()
+                : targets.isEmpty() ? "" : ": " + targets);
+  }
+}
