@@ -3,17 +3,22 @@ package io.quorate.raftqueue;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaCall;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -144,6 +149,47 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage("org.apache.ratis..", "io.grpc..", "io.netty..")
           .because("Raft's library and the transport must be replaceable in one place");
+
+  @ArchTest
+  static final ArchRule noPartKnowsTheWholeMember =
+      noClasses()
+          .should()
+          .dependOnClassesThat()
+          .haveFullyQualifiedName(MODULE + "cluster.ClusterMember")
+          .because("a part gets its collaborators, and so cannot read one that does not exist yet");
+
+  @ArchTest
+  static final ArchRule thePartsOfAMemberHavePrivateFields =
+      fields()
+          .that()
+          .areDeclaredInClassesThat()
+          .resideInAPackage(MODULE + "cluster")
+          .and()
+          .doNotHaveModifier(JavaModifier.SYNTHETIC)
+          .should()
+          .bePrivate()
+          .because("a constructor must show all that a part uses");
+
+  @ArchTest
+  static final ArchRule thePartsOfAMemberFormNoCircle =
+      slices()
+          .assignedFrom(
+              new SliceAssignment() {
+                @Override
+                public SliceIdentifier getIdentifierOf(JavaClass type) {
+                  return type.getPackageName().equals(MODULE + "cluster")
+                      ? SliceIdentifier.of(type.getName().replaceFirst("\\$.*", ""))
+                      : SliceIdentifier.ignore();
+                }
+
+                @Override
+                public String getDescription() {
+                  return "the classes of the package cluster";
+                }
+              })
+          .should()
+          .beFreeOfCycles()
+          .because("each part is created from complete ones");
 
   /**
    * Each package uses those that the table of packages.md allows, and all that it lists.

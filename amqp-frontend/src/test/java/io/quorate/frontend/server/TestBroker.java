@@ -12,6 +12,7 @@ import io.quorate.frontend.transform.Transformation;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.login.LoginBackends;
 import io.quorate.raftqueue.api.rights.PasswordHash;
 import io.quorate.raftqueue.api.rights.Permissions;
 import io.quorate.raftqueue.cluster.ClusterMember;
@@ -81,7 +82,8 @@ public final class TestBroker implements AutoCloseable {
                 ClusterConfig.of(
                     "test", 1, List.of(new ClusterConfig.Node(1, "127.0.0.1", raftPort)), dir)),
             registry,
-            new DeathHeaders());
+            new DeathHeaders(),
+            LoginBackends.NONE);
     store.checkTransformations(Transformation::problem);
     awaitReady();
     putUser("guest", Set.of(UserDefinition.ADMINISTRATOR), Map.of("/", Permissions.ALL));

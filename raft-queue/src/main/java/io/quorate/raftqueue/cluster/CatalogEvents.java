@@ -19,99 +19,121 @@ final class CatalogEvents implements CatalogReplica.Callbacks {
 
   private static final Logger LOG = LoggerFactory.getLogger(CatalogEvents.class);
 
-  /** Counts the deleted queues of the shards that this node leads. */
-  final AtomicLong deletedQueues = new AtomicLong();
+  private final NodeBasics self;
+  private final PeerParts peers;
+  private final CatalogParts catalog;
+  private final ShardParts shards;
+  private final Runnable onLeading;
 
-  private final ClusterMember member;
+  /** Counts the deleted queues of the shards that this node leads. */
+  private final AtomicLong deletedQueues = new AtomicLong();
 
   /** Version of the membership for which there are clients. */
   private volatile long membershipVersion;
 
-  CatalogEvents(ClusterMember member) {
-    this.member = member;
+  CatalogEvents(
+      NodeBasics self,
+      PeerParts peers,
+      CatalogParts catalog,
+      ShardParts shards,
+      Runnable onLeading) {
+    this.self = self;
+    this.peers = peers;
+    this.catalog = catalog;
+    this.shards = shards;
+    this.onLeading = onLeading;
+  }
+
+  /** Begins to receive the changes of the catalog's definitions. */
+  void subscribe() {
+    self.catalog().onQueueRedefined(this::onQueueRedefined);
+    self.catalog().onPlacesChange(shards.clients().moved()::beforeChange, this::onPlacesChanged);
+    self.catalog().onAccessChanged(this::onAccessChanged);
+  }
+
+  long deletedQueues() {
+    return deletedQueues.get();
   }
 
   void onQueueDeleted(QueueDefinition queue) {
-    member.records.add(MessageRecord.naming(member.catalog, queue, member.records.timeMs()));
+    self.records().add(MessageRecord.naming(self.catalog(), queue, self.records().timeMs()));
     if (queue.has(QueueRole.Rule.IS_COUNTED)
-        && member.links.ledGroups().contains(queue.ref().shard())) {
+        && peers.links().ledGroups().contains(queue.ref().shard())) {
       deletedQueues.incrementAndGet();
     }
-    ShardReplica replica = member.replicas.get(queue.ref().shard());
+    ShardReplica replica = shards.replicas().get(queue.ref().shard());
     if (replica != null) {
       replica.definitionDeleted(queue.ref().id(), queue);
     }
   }
 
-  void onQueueRedefined(QueueDefinition queue) {
-    ShardReplica replica = member.replicas.get(queue.ref().shard());
+  private void onQueueRedefined(QueueDefinition queue) {
+    ShardReplica replica = shards.replicas().get(queue.ref().shard());
     if (replica != null) {
       replica.definitionChanged(queue.ref().id());
     }
   }
 
-  void onPlacesChanged(List<Long> queueIds) {
+  private void onPlacesChanged(List<Long> queueIds) {
     if (!queueIds.isEmpty()) {
-      member.createClients(); // a snapshot can bring a new shard together with its queues
-      member.moved.afterChange(queueIds);
-      member.replicas.forEach(replica -> replica.placesChanged(queueIds));
+      shards.clients().createMissing(); // a snapshot can bring a new shard together with its queues
+      shards.clients().moved().afterChange(queueIds);
+      shards.replicas().forEach(replica -> replica.placesChanged(queueIds));
     }
   }
 
   @Override
   public void sendToLeader(CatalogRequest request) {
-    if (!member.localGroups.isCatalogStopped()) { // else its lease must end
-      member.catalogMessenger.sendRequest(request);
+    if (!shards.localGroups().isCatalogStopped()) { // else its lease must end
+      catalog.messenger().sendRequest(request);
     }
   }
 
   @Override
   public void onApplied(long index) {
-    Membership current = member.catalog.membership();
+    Membership current = self.catalog().membership();
     if (membershipVersion != current.version()) {
       membershipVersion = current.version();
       try {
-        member.level.raise(current.level());
+        self.level().raise(current.level());
       } catch (IOException e) {
-        member.fail(e);
+        self.lifecycle().fail(e);
       }
-      member.createClients();
-      member.levelGate.onMembershipChanged();
-      member.records.onMembershipChanged(current.nodes().size() - current.present().size());
+      shards.clients().createMissing();
+      catalog.levelGate().onMembershipChanged();
+      self.records().onMembershipChanged(current.nodes().size() - current.present().size());
     }
-    member.catalogMessenger.onApplied(index);
-    member.replicas.forEach(ShardReplica::catalogChanged);
+    catalog.messenger().onApplied(index);
+    shards.replicas().forEach(ShardReplica::catalogChanged);
   }
 
   @Override
   public void onRestored() {
-    member.replicas.forEach(ShardReplica::deleteUndefinedQueues);
+    shards.replicas().forEach(ShardReplica::deleteUndefinedQueues);
   }
 
   @Override
   public void onLeading(long epoch) {
     LOG.info("catalog: this node leads");
-    member.links.announceLeading(RaftGroup.CATALOG, epoch);
-    if (member.start.hasStartedGroups()) {
-      member.background.execute(member.membership::run); // it may have to found the cluster
-    }
+    peers.links().announceLeading(RaftGroup.CATALOG, epoch);
+    onLeading.run();
   }
 
   @Override
   public void onNotLeading(long epoch) {
     LOG.info("catalog: this node no longer leads");
-    member.links.announceNotLeading(RaftGroup.CATALOG, epoch);
+    peers.links().announceNotLeading(RaftGroup.CATALOG, epoch);
   }
 
   @Override
   public void onLogFailed(Throwable cause) {
-    member.fail(cause);
+    self.lifecycle().fail(cause);
   }
 
   /** Idle leaders have to count a virtual host that has got a quota, for the other shards. */
-  void onAccessChanged() {
-    if (member.usage.vhostBytes().setQuotas(member.catalog.vhostsWithQuota())) {
-      member.replicas.forEach(ShardReplica::wake);
+  private void onAccessChanged() {
+    if (peers.usage().vhostBytes().setQuotas(self.catalog().vhostsWithQuota())) {
+      shards.replicas().forEach(ShardReplica::wake);
     }
   }
 }

@@ -15,7 +15,6 @@ import io.quorate.raftqueue.link.PeerLink;
 import io.quorate.raftqueue.shard.ReplicaStats;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToDoubleFunction;
 
 /** Metrics of a node's part in the cluster. Any thread may read them. */
@@ -27,34 +26,39 @@ final class ClusterMetrics {
     this.registry = registry;
   }
 
-  static void register(MeterRegistry registry, ClusterMember member) {
+  static void register(
+      MeterRegistry registry,
+      NodeBasics self,
+      PeerParts peers,
+      ShardParts shards,
+      ClusterTrash trash,
+      CatalogEvents events) {
     ClusterMetrics metrics = new ClusterMetrics(registry);
     metrics.counter(
         "quorate.queues.deleted",
         "Queues that this node led and that were deleted",
-        member.catalogEvents.deletedQueues,
-        AtomicLong::doubleValue);
-    metrics.registerLimits(member.config.nodeId(), member.flowControl, member.diskAlarm);
-    metrics.registerReplicas(member.replicas);
-    metrics.registerStreams(member.streams);
-    metrics.registerLinks(member.links);
-    metrics.registerTrash(member.trash);
+        events,
+        CatalogEvents::deletedQueues);
+    metrics.registerLimits(self.id(), self.flowControl(), self.diskAlarm());
+    metrics.registerReplicas(shards.replicas());
+    metrics.registerStreams(shards.streams());
+    metrics.registerLinks(peers.links());
+    metrics.registerTrash(trash);
     metrics.gauge(
         "quorate.standby.lag.seconds",
         "Time within which confirmed messages may be missing on a standby node",
-        member,
-        ClusterMetrics::standbyLagSeconds);
+        peers,
+        known -> standbyLagSeconds(self.id(), known));
   }
 
   /** A standby node shows its own lag, and any other node the longest. */
-  private static double standbyLagSeconds(ClusterMember member) {
-    List<Integer> standbys = member.members.current().standbys();
-    int self = member.config.nodeId();
+  private static double standbyLagSeconds(int self, PeerParts peers) {
+    List<Integer> standbys = peers.members().current().standbys();
     return (standbys.contains(self) ? List.of(self) : standbys)
         .stream()
             .mapToDouble(
                 node -> {
-                  Duration lag = member.standbyLag.of(node);
+                  Duration lag = peers.standbyLag().of(node);
                   return lag == null ? Double.POSITIVE_INFINITY : lag.toNanos() / 1e9;
                 })
             .max()

@@ -6,8 +6,12 @@ import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.cluster.balance.QueueBalancer;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.copy.ReplicaCopies;
+import io.quorate.raftqueue.cluster.health.FitnessMonitor;
 import io.quorate.raftqueue.cluster.health.StandbyLag;
 import io.quorate.raftqueue.cluster.membership.LeaderBalancer;
+import io.quorate.raftqueue.cluster.membership.MembershipTask;
+import io.quorate.raftqueue.cluster.recovery.LateNodes;
+import io.quorate.raftqueue.cluster.trash.ClusterTrash;
 import io.quorate.raftqueue.fitness.DiskDemand;
 import io.quorate.raftqueue.limits.LimitSettings;
 import io.quorate.raftqueue.limits.MemoryAlarm;
@@ -21,7 +25,17 @@ import java.util.concurrent.ScheduledExecutorService;
  * The periodic tasks of a node: timeouts of requests, leader balancing, alarms, verification of
  * pages. Each runs on one thread at a time.
  */
-final class MaintenanceTasks {
+record MaintenanceTasks(
+    NodeBasics self,
+    PeerParts peers,
+    CatalogParts catalog,
+    ShardParts shards,
+    FitnessMonitor fitness,
+    MembershipTask membership,
+    ClusterTrash trash,
+    LateNodes lateNodes,
+    LeaderBalancer balancer,
+    QueueBalancer queueBalancer) {
 
   private static final long TICK_MS = 1_000;
   private static final long SCRUB_MS = 1_000;
@@ -32,103 +46,78 @@ final class MaintenanceTasks {
   /** Ticks without a link to a node after which operations on its local shard are refused. */
   private static final int UNREACHABLE_TICKS = 3;
 
-  private final ClusterMember member;
-  private final MemoryAlarm memoryAlarm;
-  private final LeaderBalancer balancer;
-  final QueueBalancer queueBalancer;
-
-  /**
-   * @param member has all its other parts
-   */
-  MaintenanceTasks(ClusterMember member) {
-    this.member = member;
-    this.memoryAlarm =
+  void start() {
+    ScheduledExecutorService background = self.background();
+    MemoryAlarm memoryAlarm =
         new MemoryAlarm(
-            member::residentBytes, () -> LimitSettings.memoryAlarmBytes(member.config.settings()));
-    this.balancer =
-        new LeaderBalancer(
-            member.config,
-            member.status(),
-            member.fitness::report,
-            node -> member.router.relayedNodes().containsKey(node));
-    this.queueBalancer =
-        new QueueBalancer(
-            member.config,
-            member.status(),
-            member.leaders,
-            member.catalog,
-            member.catalogReplica,
-            member.replicas,
-            member.membership::isAtRest);
-  }
-
-  void start(ScheduledExecutorService background) {
+            shards::residentBytes, () -> LimitSettings.memoryAlarmBytes(self.config().settings()));
     PeriodicTask.schedule(background, TICK_MS, "maintenance", this::tick);
     PacedTask.schedule(
         background,
         TICK_MS,
         IDLE_CHECK_MS,
         "check for due snapshots",
-        () -> member.replicas.forEach(ShardReplica::wake));
+        () -> shards.replicas().forEach(ShardReplica::wake));
     PeriodicTask.schedule(background, TICK_MS, "membership", this::tendReplicas);
     queueBalancer.start();
     PeriodicTask.schedule(background, TICK_MS, "queue balancing", queueBalancer::tick);
     PeriodicTask.schedule(
-        background, SCRUB_MS, "page verification", () -> member.replicas.scrub(SCRUB_MS));
+        background, SCRUB_MS, "page verification", () -> shards.replicas().scrub(SCRUB_MS));
     PacedTask.schedule(
-        background, MEMORY_CHECK_MS, IDLE_CHECK_MS, "memory check", this::checkMemory);
+        background, MEMORY_CHECK_MS, IDLE_CHECK_MS, "memory check", () -> checkMemory(memoryAlarm));
     PacedTask.schedule(background, DISK_CHECK_MS, IDLE_CHECK_MS, "disk check", this::checkDisk);
-    PeriodicTask.schedule(background, ReplicaCopies.TICK_MS, "disk relief", member.copies::tick);
-    if (member.members.isStandby(member.config.nodeId())) {
+    PeriodicTask.schedule(background, ReplicaCopies.TICK_MS, "disk relief", shards.copies()::tick);
+    if (peers.members().isStandby(self.id())) {
       PeriodicTask.schedule(
-          background, StandbyLag.ASK_MS, "standby lag", member.standbyLag::askLeaders);
+          background, StandbyLag.ASK_MS, "standby lag", peers.standbyLag()::askLeaders);
     }
   }
 
   private void tick() {
-    if (member.catalogReplica.hasPendingRequests()) {
-      member.catalogReplica.resendRequests();
+    if (catalog.replica().hasPendingRequests()) {
+      catalog.replica().resendRequests();
     }
     balancer.tick();
-    member.lateNodes.tick();
-    member.streams.tick();
-    for (Membership.Node node : member.members.current().nodes().values()) {
-      ShardClient local = member.clients.get(QueueRef.localShard(node.id()));
+    lateNodes.tick();
+    shards.streams().tick();
+    for (Membership.Node node : peers.members().current().nodes().values()) {
+      ShardClient local = shards.clients().byShard().get(QueueRef.localShard(node.id()));
       if (local != null) {
         local.abandonAfter(UNREACHABLE_TICKS);
       }
     }
     long limit =
-        Math.max(1, member.config.settings().millis(ClusterSettings.REQUEST_TIMEOUT) / TICK_MS);
-    member.clients.values().forEach(client -> client.tick(limit));
-    member.moved.tick(limit);
-    member.flowControl.shareMemoryAmong(member.catalog.membership().nodes().size());
+        Math.max(1, self.config().settings().millis(ClusterSettings.REQUEST_TIMEOUT) / TICK_MS);
+    shards.clients().byShard().values().forEach(client -> client.tick(limit));
+    shards.clients().moved().tick(limit);
+    self.flowControl().shareMemoryAmong(self.catalog().membership().nodes().size());
   }
 
   /** These steps may wait for the disk, and together they take only one of the threads. */
   private void tendReplicas() {
-    member.membership.run();
-    if (member.levelGate.isOpen()) {
-      member.comparison.tick();
-      if (member.diskAlarm.freeBytes() >= 0) {
-        member.trash.tick();
+    membership.run();
+    if (catalog.levelGate().isOpen()) {
+      shards.comparison().tick();
+      if (self.diskAlarm().freeBytes() >= 0) {
+        trash.tick();
       }
     }
   }
 
-  private void checkMemory() {
-    member.replicas.forEach(ShardReplica::relieveMemory);
-    member.flowControl.setMemoryAlarm(member.config.nodeId(), memoryAlarm.check());
+  private void checkMemory(MemoryAlarm memoryAlarm) {
+    shards.replicas().forEach(ShardReplica::relieveMemory);
+    self.flowControl().setMemoryAlarm(self.id(), memoryAlarm.check());
   }
 
   void checkDisk() {
-    member.flowControl.setShards(member.members.current().shards().keySet());
-    DiskDemand demand = member.fitness.diskDemand();
-    long unwrittenBytes = member.replicas.sum(ReplicaStats::unwrittenBytes);
-    member.flowControl.setDiskAlarm(
-        member.config.nodeId(),
-        member.diskAlarm.check(unwrittenBytes) && !demand.isSpared(),
-        demand.onlyShards());
-    member.records.onDiskChecked(member.diskAlarm.bytesUntilAlarm());
+    self.flowControl().setShards(peers.members().current().shards().keySet());
+    DiskDemand demand = fitness.diskDemand();
+    long unwrittenBytes = shards.replicas().sum(ReplicaStats::unwrittenBytes);
+    self.flowControl()
+        .setDiskAlarm(
+            self.id(),
+            self.diskAlarm().check(unwrittenBytes) && !demand.isSpared(),
+            demand.onlyShards());
+    self.records().onDiskChecked(self.diskAlarm().bytesUntilAlarm());
   }
 }

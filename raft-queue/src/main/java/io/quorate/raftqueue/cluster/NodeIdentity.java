@@ -6,6 +6,8 @@ import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.membership.KeyChange;
 import io.quorate.raftqueue.cluster.membership.ProcessGuard;
+import io.quorate.raftqueue.cluster.peer.Members;
+import io.quorate.raftqueue.cluster.peer.NodeLinks;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import io.quorate.raftqueue.thread.PacedTask;
 import io.quorate.raftqueue.tls.ClusterKey;
@@ -14,6 +16,7 @@ import java.nio.file.Path;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,8 +32,9 @@ final class NodeIdentity implements ProcessGuard.Listener, AutoCloseable {
   private static final long CHECK_MS = 500;
   private static final long IDLE_CHECK_MS = 2_000;
 
-  final ProcessGuard guard;
-  private final ClusterMember member;
+  private final NodeBasics self;
+  private final BooleanSupplier isAwaitingFounders;
+  private final ProcessGuard guard;
   private final @Nullable KeyChange keyChange;
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("quorate-identity"));
@@ -38,39 +42,36 @@ final class NodeIdentity implements ProcessGuard.Listener, AutoCloseable {
   /** The latest incarnation of this node that another node has named. */
   private volatile long namedIncarnation;
 
-  /**
-   * @param member has its members and links
-   */
-  NodeIdentity(ClusterMember member, @Nullable ClusterKey key) throws IOException {
-    this.member = member;
-    ClusterConfig config = member.config;
+  NodeIdentity(
+      NodeBasics self, Members members, NodeLinks links, BooleanSupplier isAwaitingFounders)
+      throws IOException {
+    this.self = self;
+    this.isAwaitingFounders = isAwaitingFounders;
+    ClusterConfig config = self.config();
+    ClusterKey key = self.key();
     this.guard =
         new ProcessGuard(
-            config,
-            member.incarnation,
-            member.members::current,
-            member.links,
-            member.losses::isRefused,
-            this);
-    member.problems.add(guard);
+            config, self.incarnation(), members::current, links, self.losses()::isRefused, this);
+    self.problems().add(guard);
     String file = config.settings().get(ClusterSettings.KEY);
     if (key == null || file.isEmpty()) {
       this.keyChange = null;
     } else {
       this.keyChange =
-          new KeyChange(
-              config.nodeId(), Path.of(file), key, member.members::current, System::nanoTime);
-      member.problems.add(keyChange);
+          new KeyChange(config.nodeId(), Path.of(file), key, members::current, System::nanoTime);
+      self.problems().add(keyChange);
       key.onRevocation(
-          () ->
-              member.links.peers().forEach(link -> link.reconnect("the cluster key is replaced")));
+          () -> links.peers().forEach(link -> link.reconnect("the cluster key is replaced")));
     }
+  }
+
+  ProcessGuard guard() {
+    return guard;
   }
 
   void start() {
     PacedTask.schedule(thread, CHECK_MS, IDLE_CHECK_MS, "check of the identity", this::check);
-    member
-        .start
+    self.lifecycle()
         .announced()
         .thenRunAsync(
             () -> {
@@ -102,8 +103,9 @@ final class NodeIdentity implements ProcessGuard.Listener, AutoCloseable {
   }
 
   private void check() {
-    long inCatalog = member.catalog.incarnation(member.config.nodeId());
-    if ((namedIncarnation > 0 || inCatalog > member.incarnation) && !member.failed().isDone()) {
+    long inCatalog = self.catalog().incarnation(self.id());
+    if ((namedIncarnation > 0 || inCatalog > self.incarnation())
+        && !self.lifecycle().failed().isDone()) {
       endOutdated(Math.max(namedIncarnation, inCatalog));
     }
     if (keyChange != null) {
@@ -114,14 +116,15 @@ final class NodeIdentity implements ProcessGuard.Listener, AutoCloseable {
   /** The catalog and the shards ignore every request of an earlier incarnation. */
   private void endOutdated(long later) {
     try {
-      Incarnation.skipPast(member.config.dataDir(), later);
-      member.fail(
-          new IdentityException(
-              "the cluster knows a later start of node %d than this one: the clock was set back, or another process has used this node.id"
-                  .formatted(member.config.nodeId()),
-              true));
+      Incarnation.skipPast(self.config().dataDir(), later);
+      self.lifecycle()
+          .fail(
+              new IdentityException(
+                  "the cluster knows a later start of node %d than this one: the clock was set back, or another process has used this node.id"
+                      .formatted(self.id()),
+                  true));
     } catch (IOException e) {
-      member.fail(e);
+      self.lifecycle().fail(e);
     }
   }
 
@@ -132,14 +135,15 @@ final class NodeIdentity implements ProcessGuard.Listener, AutoCloseable {
 
   @Override
   public void onRefused(String reason) {
-    member.fail(new IdentityException(reason, false));
+    self.lifecycle().fail(new IdentityException(reason, false));
   }
 
   /** An empty node asks the others at each start, and then joins their cluster. */
   @Override
   public void onUnknown(String reason) {
-    if (member.founding.isWaiting()) {
-      member.fail(new IdentityException("another node runs a cluster without this one", true));
+    if (isAwaitingFounders.getAsBoolean()) {
+      self.lifecycle()
+          .fail(new IdentityException("another node runs a cluster without this one", true));
     } else {
       onRefused(reason);
     }

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.cluster;
 
 import io.quorate.raftqueue.api.login.LoginBackends;
+import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.client.Silence;
 import io.quorate.raftqueue.cluster.broker.ClusterBroker;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
@@ -9,11 +10,11 @@ import io.quorate.raftqueue.cluster.health.Watchdog;
 import io.quorate.raftqueue.cluster.health.Watchdog.Part;
 import io.quorate.raftqueue.cluster.health.Watchdog.Role;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
+import io.quorate.raftqueue.link.LinkServer;
 import io.quorate.raftqueue.link.PeerLink;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.shard.EventLoopThread;
 import io.quorate.raftqueue.shard.ShardReplica;
-import io.quorate.raftqueue.thread.DaemonThreads;
 import io.quorate.raftqueue.thread.LoopProgress;
 import io.quorate.raftqueue.thread.PeriodicTask;
 import io.quorate.raftqueue.thread.Progress;
@@ -28,22 +29,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Shows the {@link Watchdog} the parts of a {@link ClusterMember} on which clients depend. */
+/** Shows the {@link Watchdog} the parts of this node on which clients depend. */
 final class WatchedParts {
-  private static final Logger LOG = LoggerFactory.getLogger(Watchdog.class);
-
-  /** The log may be on a disk that hangs, and the other threads of the node may be stuck. */
-  private static final Executor LOGGER = DaemonThreads.onDemand("quorate-watchdog-log", 1);
-
   private static final long TICK_MS = 1_000;
 
   /** The limit of the watchdog has room for the default of {@code catalog.propagation-timeout}. */
   private static final long USUAL_PROPAGATION_MS = 1_000;
 
-  private final ClusterMember member;
+  private final NodeBasics self;
+  private final PeerParts peers;
+  private final ShardParts shards;
+  private final HealthParts health;
+  private final CatalogReplica catalogReplica;
+  private final LinkServer linkServer;
   private final ClusterBroker broker;
   private final LoginBackends logins;
   private final MemoryWaits memoryWaits;
@@ -60,31 +59,39 @@ final class WatchedParts {
   /** By replica, link or event loop; of the watchdog's thread. */
   private Map<Object, Part> loopParts = Map.of();
 
-  WatchedParts(ClusterMember member, ClusterBroker broker, LoginBackends logins) {
-    this.member = member;
+  WatchedParts(
+      NodeBasics self,
+      PeerParts peers,
+      ShardParts shards,
+      HealthParts health,
+      CatalogReplica catalogReplica,
+      LinkServer linkServer,
+      ClusterBroker broker,
+      LoginBackends logins) {
+    this.self = self;
+    this.peers = peers;
+    this.shards = shards;
+    this.health = health;
+    this.catalogReplica = catalogReplica;
+    this.linkServer = linkServer;
     this.broker = broker;
-    this.memoryWaits = new MemoryWaits(member.config.nodeId(), broker.memory());
     this.logins = logins;
+    this.memoryWaits = new MemoryWaits(self.id(), broker.memory());
     this.catalogGraceMs =
         Math.max(
             0,
-            member.config.settings().millis(ClusterSettings.CATALOG_TIMEOUT)
+            self.config().settings().millis(ClusterSettings.CATALOG_TIMEOUT)
                 - USUAL_PROPAGATION_MS);
   }
 
-  static void log(String stall) {
-    LOGGER.execute(() -> LOG.warn("{}", stall));
-  }
-
   void start() {
-    member.problems.add(memoryWaits);
-    PeriodicTask.schedule(member.background, TICK_MS, "check for answers", this::tick);
+    self.problems().add(memoryWaits);
+    PeriodicTask.schedule(self.background(), TICK_MS, "check for answers", this::tick);
     List<Part> threads =
         List.of(
-            new Part(
-                Role.STORAGE, RaftGroup.CATALOG, "the catalog", member.catalogReplica.progress()),
-            new Part(Role.STORAGE, null, "page files", member.replicas.pageProgress()),
-            new Part(Role.STORAGE, null, "reads of streams", member.streams.readProgress()),
+            new Part(Role.STORAGE, RaftGroup.CATALOG, "the catalog", catalogReplica.progress()),
+            new Part(Role.STORAGE, null, "page files", shards.replicas().pageProgress()),
+            new Part(Role.STORAGE, null, "reads of streams", shards.streams().readProgress()),
             new Part(Role.STORAGE, null, "periodic tasks", periodicTask),
             new Part(Role.LOGINS, null, "checks of passwords", broker.passwordChecks()),
             new Part(Role.LOGINS, null, "checks of tokens", logins.tokenChecks()));
@@ -92,23 +99,26 @@ final class WatchedParts {
         logins.questions().entrySet().stream()
             .map(one -> new Part(Role.LOGIN_SERVER, null, one.getKey(), one.getValue()))
             .toList();
-    member.watchdog.watch(() -> threads);
-    member.watchdog.watch(() -> questions);
-    member.watchdog.watch(this::loops);
-    member.watchdog.watch(this::catalogRequests);
+    health.watchdog().watch(() -> threads);
+    health.watchdog().watch(() -> questions);
+    health.watchdog().watch(this::loops);
+    health.watchdog().watch(this::catalogRequests);
   }
 
   private void tick() {
     ticks.incrementAndGet();
     Map<Integer, Long> silentMs = new TreeMap<>();
-    member.clients.forEach(
-        (shard, client) -> {
-          LeaderDirectory.Leader leader = member.leaders.leader(shard);
-          Silence silence = silences.computeIfAbsent(shard, id -> new Silence(id, client));
-          silentMs.put(shard, TICK_MS * silence.tick(leader == null ? null : leader.node()));
-        });
-    member.watchdog.setSilences(silentMs);
-    member.haltedReaders.tick();
+    shards
+        .clients()
+        .byShard()
+        .forEach(
+            (shard, client) -> {
+              LeaderDirectory.Leader leader = peers.leaders().leader(shard);
+              Silence silence = silences.computeIfAbsent(shard, id -> new Silence(id, client));
+              silentMs.put(shard, TICK_MS * silence.tick(leader == null ? null : leader.node()));
+            });
+    health.watchdog().setSilences(silentMs);
+    health.haltedReaders().tick();
     memoryWaits.tick();
     lookForStuckQueues();
   }
@@ -117,27 +127,30 @@ final class WatchedParts {
   private void lookForStuckQueues() {
     Map<Long, Long> waitsMs = new HashMap<>();
     Map<ShardReplica, CompletableFuture<Map<Long, Integer>>> next = new HashMap<>();
-    member.replicas.forEach(
-        replica -> {
-          CompletableFuture<Map<Long, Integer>> last = queueLooks.get(replica);
-          if (last != null && !last.isCompletedExceptionally()) {
-            last.getNow(Map.of()).forEach((id, looks) -> waitsMs.put(id, TICK_MS * looks));
-          }
-          next.put(replica, last == null || last.isDone() ? replica.lookForStuckQueues() : last);
-        });
+    shards
+        .replicas()
+        .forEach(
+            replica -> {
+              CompletableFuture<Map<Long, Integer>> last = queueLooks.get(replica);
+              if (last != null && !last.isCompletedExceptionally()) {
+                last.getNow(Map.of()).forEach((id, looks) -> waitsMs.put(id, TICK_MS * looks));
+              }
+              next.put(
+                  replica, last == null || last.isDone() ? replica.lookForStuckQueues() : last);
+            });
     queueLooks = next;
-    member.watchdog.setQueueWaits(waitsMs, member.catalog::queue);
+    health.watchdog().setQueueWaits(waitsMs, self.catalog()::queue);
   }
 
   private List<Part> loops() {
     Map<Object, Part> next = new LinkedHashMap<>();
-    member.replicas.forEach(replica -> keep(next, replica, () -> partOf(replica)));
-    for (PeerLink link : member.links.peers()) {
+    shards.replicas().forEach(replica -> keep(next, replica, () -> partOf(replica)));
+    for (PeerLink link : peers.links().peers()) {
       if (link.isUp()) { // otherwise it may wait for DNS, and delays nobody
         keep(next, link, () -> probed("the link to node " + link.node(), link::execute));
       }
     }
-    for (Executor loop : member.linkServer.loops()) {
+    for (Executor loop : linkServer.loops()) {
       keep(next, loop, () -> probed("links from other nodes", loop));
     }
     loopParts = next;
@@ -164,9 +177,9 @@ final class WatchedParts {
   /** The answers pass through this node's replica. If that is behind, it has a problem already. */
   private List<Part> catalogRequests() {
     int id = RaftGroup.CATALOG;
-    RaftGroup replica = member.groups.get(id);
+    RaftGroup replica = self.groups().get(id);
     if (replica == null
-        || member.leaders.leader(id) == null
+        || peers.leaders().leader(id) == null
         || replica.standing() != RaftGroup.Standing.CAUGHT_UP) {
       return List.of();
     }

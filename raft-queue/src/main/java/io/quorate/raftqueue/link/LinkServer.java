@@ -14,6 +14,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCalls;
@@ -37,7 +38,7 @@ public final class LinkServer implements AutoCloseable {
   public static final String MAGIC = LinkStream.MAGIC;
 
   private final LinkIdentity identity;
-  private final LinkListener listener;
+  private final Supplier<LinkListener> listener;
   private final SettingValues settings;
   private final Set<InboundLink> links = ConcurrentHashMap.newKeySet();
 
@@ -51,7 +52,8 @@ public final class LinkServer implements AutoCloseable {
   private final ScheduledExecutorService checker =
       Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("quorate-link-watch"));
 
-  public LinkServer(LinkIdentity identity, LinkListener listener, SettingValues settings) {
+  public LinkServer(
+      LinkIdentity identity, Supplier<LinkListener> listener, SettingValues settings) {
     this.identity = identity;
     this.listener = listener;
     this.settings = settings;
@@ -86,7 +88,7 @@ public final class LinkServer implements AutoCloseable {
     String cluster = identity.cluster();
     CompletableFuture<JoinReply> joined =
         request.getCluster().equals(cluster)
-            ? listener.join(request)
+            ? listener().join(request)
             : RefusedException.future(
                 RefusedException.Reason.PRECONDITION_FAILED,
                 "wrong cluster.name: expected '%s', got '%s'"
@@ -112,7 +114,7 @@ public final class LinkServer implements AutoCloseable {
   }
 
   LinkListener listener() {
-    return listener;
+    return listener.get();
   }
 
   SettingValues settings() {
@@ -153,9 +155,9 @@ public final class LinkServer implements AutoCloseable {
       }
     }
     if (!link.isProbe()) {
-      listener.inboundOpened(link);
+      listener().inboundOpened(link);
       if (!links.contains(link)) { // replaced meanwhile
-        listener.inboundClosed(link);
+        listener().inboundClosed(link);
       }
     }
   }
@@ -163,7 +165,7 @@ public final class LinkServer implements AutoCloseable {
   void linkClosed(InboundLink link) {
     boolean wasUnidentified = unidentified.remove(link);
     if (links.remove(link) && !wasUnidentified && !link.isProbe()) {
-      listener.inboundClosed(link);
+      listener().inboundClosed(link);
     }
   }
 

@@ -6,6 +6,7 @@ import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.login.LoginBackends;
 import io.quorate.raftqueue.api.message.ConsumerHandle;
 import io.quorate.raftqueue.api.message.ConsumerOptions;
 import io.quorate.raftqueue.api.message.DeadLetterFormat;
@@ -47,7 +48,8 @@ public final class BacklogMeasurement {
                 List.of(new ClusterConfig.Node(1, "127.0.0.1", 25_671)),
                 Path.of(args[1]))
             .with(ClusterSettings.SHARDS, 1);
-    try (ClusterMember member = ClusterMember.open(config, registry, DeadLetterFormat.PLAIN)) {
+    try (ClusterMember member =
+        ClusterMember.open(config, registry, DeadLetterFormat.PLAIN, LoginBackends.NONE)) {
       TestCluster.await(member::ready);
       System.out.printf("ready after %d ms%n", millis(began));
       QueueRef queue = ClusterMemberTest.declare(member.broker(), "q", 0);

@@ -83,9 +83,9 @@ class BacklogSpaceTest {
   }
 
   private static void awaitCaughtUp(TestCluster cluster) {
-    long index = cluster.member(cluster.leader(1, 0)).groups.get(0).status().commitIndex();
+    long index = cluster.member(cluster.leader(1, 0)).self().groups().get(0).status().commitIndex();
     TestCluster.await(
-        LIMIT, () -> cluster.member(3).groups.get(0).status().appliedIndex() >= index);
+        LIMIT, () -> cluster.member(3).self().groups().get(0).status().appliedIndex() >= index);
   }
 
   private static void sitOut(TestCluster cluster) {
@@ -173,10 +173,17 @@ class BacklogSpaceTest {
       TestCluster.await(
           LIMIT,
           () ->
-              cluster.member(3).replicas.get(0).ask(now -> now.state().store().shedBytes()).join()
+              cluster
+                      .member(3)
+                      .shards()
+                      .replicas()
+                      .get(0)
+                      .ask(now -> now.state().store().shedBytes())
+                      .join()
                   >= 8 * MIB);
       awaitAtMost(cluster, 3, ".page", 12);
-      TestCluster.await(LIMIT, () -> cluster.member(3).groups.get(0).freeDiskSpace(0, true).join());
+      TestCluster.await(
+          LIMIT, () -> cluster.member(3).self().groups().get(0).freeDiskSpace(0, true).join());
       assertThirdNodeHasAll(cluster, queue);
     }
   }
@@ -188,7 +195,8 @@ class BacklogSpaceTest {
       QueueRef passing = ClusterMemberTest.declare(cluster.broker(1), "passing", 0);
       publish(cluster, 32, kept);
       awaitCaughtUp(cluster);
-      TestCluster.await(LIMIT, () -> cluster.member(3).groups.get(0).freeDiskSpace(0, true).join());
+      TestCluster.await(
+          LIMIT, () -> cluster.member(3).self().groups().get(0).freeDiskSpace(0, true).join());
       cluster.stop(3);
       Map<Object, Long> before = files(cluster.directory(3).toFile(), ".page");
       for (int i = 0; i < 12; i++) { // more log than the others keep for it
@@ -203,7 +211,9 @@ class BacklogSpaceTest {
       publish(cluster, 1, kept);
       awaitCaughtUp(cluster);
 
-      assertThat(cluster.member(3).copies.isAboutToFit(0)).as("an excuse for a low disk").isFalse();
+      assertThat(cluster.member(3).shards().copies().isAboutToFit(0))
+          .as("an excuse for a low disk")
+          .isFalse();
 
       before.keySet().retainAll(files(cluster.directory(3).toFile(), ".page").keySet());
       assertThat(mib(before)).isEqualTo(16);

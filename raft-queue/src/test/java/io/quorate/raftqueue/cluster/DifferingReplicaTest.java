@@ -133,7 +133,7 @@ class DifferingReplicaTest {
             Stream.of(1, 2, 3)
                     .map(
                         node ->
-                            Objects.requireNonNull(cluster.member(node).groups.get(group))
+                            Objects.requireNonNull(cluster.member(node).self().groups().get(group))
                                 .checksums())
                     .map(Objects::requireNonNull)
                     .map(sums -> sums.sums().get(sums.applied().index()))

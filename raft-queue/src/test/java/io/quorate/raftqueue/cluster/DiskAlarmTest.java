@@ -201,7 +201,7 @@ class DiskAlarmTest {
   }
 
   private static void takeSnapshot(TestCluster cluster) {
-    RaftGroup group = cluster.member(1).groups.get(0);
+    RaftGroup group = cluster.member(1).self().groups().get(0);
     TestCluster.await(
         Duration.ofSeconds(60),
         () -> {

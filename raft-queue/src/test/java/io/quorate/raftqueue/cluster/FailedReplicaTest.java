@@ -106,7 +106,7 @@ class FailedReplicaTest {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       QueueRef bad = ClusterMemberTest.declare(cluster.broker(1), "bad", 0);
       QueueRef other = ClusterMemberTest.declare(cluster.broker(1), "other", 1);
-      cluster.member(1).replicas.send(0, failing(bad), done -> {});
+      cluster.member(1).shards().replicas().send(0, failing(bad), done -> {});
       // Without the other two, the last replica may never learn that the entry is committed.
       TestCluster.await(() -> failedReplicas(cluster, 1).size() >= 2);
       publish(cluster, 1, other);
@@ -137,7 +137,7 @@ class FailedReplicaTest {
       assertThatThrownBy(() -> quarantine(cluster, 1, bad))
           .hasMessageContaining("shard 0 is not down because of this queue");
 
-      cluster.member(1).replicas.send(0, failing(bad), done -> {});
+      cluster.member(1).shards().replicas().send(0, failing(bad), done -> {});
       TestCluster.await(() -> failedReplicas(cluster, 1).size() >= 2);
       assertThatThrownBy(() -> quarantine(cluster, 1, good))
           .hasMessageContaining("shard 0 is not down because of this queue");
@@ -166,7 +166,7 @@ class FailedReplicaTest {
       cluster.start(absent);
       TestCluster.await(
           () ->
-              cluster.member(absent).replicas.awaitsRestart(0)
+              cluster.member(absent).shards().replicas().awaitsRestart(0)
                   || !replica(cluster, absent).quarantines().isEmpty()); // by a snapshot
       cluster.stop(absent);
       cluster.start(absent);
@@ -216,7 +216,7 @@ class FailedReplicaTest {
         cluster.broker(node).refreshCatalog().get(60, TimeUnit.SECONDS);
       }
 
-      cluster.member(1).replicas.send(0, failing(bad), done -> {});
+      cluster.member(1).shards().replicas().send(0, failing(bad), done -> {});
       TestCluster.await(() -> failedReplicas(cluster, 1).size() >= 2);
       quarantine(cluster, 1, bad);
       for (int node : List.of(2, 3)) { // a majority, and the consumers' node stays
@@ -277,7 +277,8 @@ class FailedReplicaTest {
       // order.
       cluster
           .member(node)
-          .replicas
+          .shards()
+          .replicas()
           .order(replica(cluster, node), new Order(entry, group.term()))
           .get(60, TimeUnit.SECONDS);
       assertThat(failedReplicas(cluster, node).get(0).text())
@@ -306,7 +307,7 @@ class FailedReplicaTest {
   }
 
   private static ShardReplica replica(TestCluster cluster, int node) {
-    return Objects.requireNonNull(cluster.member(node).replicas.get(0));
+    return Objects.requireNonNull(cluster.member(node).shards().replicas().get(0));
   }
 
   /** Changes a queue, and then throws an exception: a placement is missing. */
@@ -331,7 +332,7 @@ class FailedReplicaTest {
                             .setCreateQueue(CreateQueue.newBuilder().setQueueId(queue.id())))
                     .addOperations(failing(queue)))
             .build();
-    Objects.requireNonNull(cluster.member(node).replicas.get(queue.shard()))
+    Objects.requireNonNull(cluster.member(node).shards().replicas().get(queue.shard()))
         .apply(1, INDEX, ByteBuffer.wrap(entry.toByteArray()), null)
         .get(60, TimeUnit.SECONDS);
   }

@@ -55,7 +55,7 @@ class LostNodesTest {
     TestCluster.await(
         LIMIT,
         () ->
-            cluster.member(node).recovery.problems().stream()
+            cluster.member(node).recovery().steps().problems().stream()
                 .anyMatch(problem -> problem.text().contains(reason)));
   }
 
@@ -111,7 +111,8 @@ class LostNodesTest {
       List<String> sent = new ArrayList<>();
       publish(cluster, 2, queue, sent);
       // The two that will be lost can confirm without node 1.
-      TestCluster.await(() -> cluster.member(1).replicas.get(0).stats().messages() == sent.size());
+      TestCluster.await(
+          () -> cluster.member(1).shards().replicas().get(0).stats().messages() == sent.size());
       String clusterId = membership(cluster, 1).clusterId();
       for (int node : List.of(1, 2, 3)) {
         cluster.stop(node);
@@ -260,11 +261,14 @@ class LostNodesTest {
       QueueRef queue = ClusterMemberTest.declare(cluster.broker(1), "q", 0);
       List<String> sent = new ArrayList<>();
       publish(cluster, 2, queue, sent);
-      TestCluster.await(() -> cluster.member(2).replicas.get(0).stats().messages() == sent.size());
+      TestCluster.await(
+          () -> cluster.member(2).shards().replicas().get(0).stats().messages() == sent.size());
       joinWithoutNode2(cluster, 2);
       TestCluster.await(
           LIMIT,
-          () -> place(cluster, 0, List.of(3, 4, 5)) && !cluster.member(1).groups.containsKey(0));
+          () ->
+              place(cluster, 0, List.of(3, 4, 5))
+                  && !cluster.member(1).self().groups().containsKey(0));
       List.of(1, 3, 4, 5).forEach(cluster::stop);
 
       cluster.lose(3, 4, 5);
@@ -284,7 +288,9 @@ class LostNodesTest {
     if (!isPlaced) {
       cluster
           .member(1)
-          .catalogReplica
+          .linkEvents()
+          .catalog()
+          .replica()
           .changeCatalog(new CatalogChange.PutMembership(current.with(shard, nodes)))
           .exceptionally(outdated -> null)
           .join();
@@ -296,7 +302,7 @@ class LostNodesTest {
     MembershipTest.awaitRest(cluster, 1);
     cluster.stop(2);
     for (int i = 0; i < count; i++) {
-      RaftGroup catalog = cluster.member(cluster.join()).groups.get(RaftGroup.CATALOG);
+      RaftGroup catalog = cluster.member(cluster.join()).self().groups().get(RaftGroup.CATALOG);
       int voters = 4 + i;
       TestCluster.await(LIMIT, () -> catalog.status().members().size() == voters);
     }
@@ -309,16 +315,24 @@ class LostNodesTest {
     try (TestCluster cluster = new TestCluster(directory, 3)) {
       cluster.startAll();
       cluster.stop(2);
-      TestCluster.await(() -> !cluster.member(1).links.isReachable(2));
+      TestCluster.await(() -> !cluster.member(1).peers().links().isReachable(2));
       cluster.lose(3);
       cluster.start(2); // it waits for node 3 to stop
-      TestCluster.await(() -> cluster.member(1).links.isReachable(2));
+      TestCluster.await(() -> cluster.member(1).peers().links().isReachable(2));
 
-      assertThat(cluster.member(1).rpc.recovery(2, QUERY)).failsWithin(LIMIT);
+      assertThat(cluster.member(1).peers().rpc().recovery(2, QUERY)).failsWithin(LIMIT);
 
       cluster.stop(3);
       cluster.awaitReady();
-      assertThat(cluster.member(1).rpc.recovery(2, QUERY).join().getReport().getReplicasList())
+      assertThat(
+              cluster
+                  .member(1)
+                  .peers()
+                  .rpc()
+                  .recovery(2, QUERY)
+                  .join()
+                  .getReport()
+                  .getReplicasList())
           .hasSize(3);
     }
   }
@@ -326,7 +340,7 @@ class LostNodesTest {
   /** Returns the end of a replica as its node tells it to a node that recovers; -1 for none. */
   private static long toldIndex(TestCluster cluster, int node, int shard) {
     RecoveryReply reply =
-        cluster.member(node).recoveryOrders.answer(node, QUERY).join().orElseThrow();
+        cluster.member(node).recovery().orders().answer(node, QUERY).join().orElseThrow();
     return reply.getReport().getReplicasList().stream()
         .filter(replica -> replica.getGroup() == shard)
         .mapToLong(ReplicaReport::getIndex)
@@ -394,7 +408,9 @@ class LostNodesTest {
       List<String> texts = sent.get(queue.shard());
       publish(cluster, 2, queue, texts);
       TestCluster.await(
-          () -> cluster.member(2).replicas.get(queue.shard()).stats().messages() == texts.size());
+          () ->
+              cluster.member(2).shards().replicas().get(queue.shard()).stats().messages()
+                  == texts.size());
     }
     return sent;
   }
@@ -415,7 +431,8 @@ class LostNodesTest {
       List<List<String>> sent = fillAtNode2(cluster, queues);
       List.of(3, 4, 5).forEach(cluster::stop);
       ClusterStatus asked = cluster.member(2).status();
-      TestCluster.await(() -> Stream.of(3, 4, 5).noneMatch(cluster.member(2).links::isConnected));
+      TestCluster.await(
+          () -> Stream.of(3, 4, 5).noneMatch(cluster.member(2).peers().links()::isConnected));
       TestCluster.await(() -> Stream.of(3, 4, 5).noneMatch(asked::isReachable));
 
       RecoveryOutlook outlook = asked.recover(Set.of(3, 4, 5)).get(30, TimeUnit.SECONDS);
@@ -466,7 +483,13 @@ class LostNodesTest {
             .build();
     for (int attempt = 1; ; attempt++) {
       try {
-        return cluster.member(1).admission.join(request).get(30, TimeUnit.SECONDS).getNode();
+        return cluster
+            .member(1)
+            .linkEvents()
+            .admission()
+            .join(request)
+            .get(30, TimeUnit.SECONDS)
+            .getNode();
       } catch (ExecutionException e) {
         if (attempt == 10 || !RefusedException.is(e.getCause(), Reason.UNAVAILABLE)) {
           throw e;
@@ -498,7 +521,8 @@ class LostNodesTest {
       // Two of the nodes that will be lost may have confirmed without the third replica.
       int keeper = membership(cluster, 1).shards().get(0).contains(first) ? first : second;
       TestCluster.await(
-          () -> cluster.member(keeper).replicas.get(0).stats().messages() == sent.size());
+          () ->
+              cluster.member(keeper).shards().replicas().get(0).stats().messages() == sent.size());
       gone.forEach(cluster::stop);
       remaining.forEach(cluster::stop);
 

@@ -122,7 +122,7 @@ class MembershipTest {
       publish(cluster, 1, queue, sent, outcomes);
 
       set(cluster, 2, 1, State.LEAVING);
-      TestCluster.await(LIMIT, () -> cluster.member(2).members.isRemoved(1));
+      TestCluster.await(LIMIT, () -> cluster.member(2).peers().members().isRemoved(1));
       cluster.stop(1);
       cluster.stop(2);
       cluster.start(2);
@@ -187,7 +187,7 @@ class MembershipTest {
 
       set(cluster, 1, 3, State.LEAVING);
 
-      TestCluster.await(LIMIT, () -> cluster.member(1).members.isRemoved(3));
+      TestCluster.await(LIMIT, () -> cluster.member(1).peers().members().isRemoved(3));
       TestCluster.await(() -> outboxMessages(cluster) == 0);
     }
   }

@@ -73,7 +73,7 @@ class RedeclarationTest {
       List.of(1, 2, 3).stream().filter(node -> node != leader).forEach(cluster::stop);
       TestCluster.await(
           () ->
-              cluster.member(leader).groups.values().stream()
+              cluster.member(leader).self().groups().values().stream()
                   .noneMatch(group -> group.id() == RaftGroup.CATALOG && group.leaseValid()));
       assertThat(cluster.broker(leader).changeCatalog(QUEUE)).failsWithin(Duration.ofMillis(300));
     }

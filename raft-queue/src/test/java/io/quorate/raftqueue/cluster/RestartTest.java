@@ -33,7 +33,7 @@ class RestartTest {
       PolicyDefinition limit =
           new PolicyDefinition("/", "limit", false, ".*", "queues", 0, Map.of("max-length", 1L));
       await(broker.changeCatalog(new CatalogChange.PutPolicy(limit)));
-      RaftGroup catalog = cluster.member(1).groups.get(RaftGroup.CATALOG);
+      RaftGroup catalog = cluster.member(1).self().groups().get(RaftGroup.CATALOG);
       long logged = catalog.bytesSinceSnapshot();
       catalog.takeSnapshot();
       // The planner of a new cluster may add an entry behind the snapshot.
@@ -52,7 +52,8 @@ class RestartTest {
       cluster.stop(2);
 
       cluster.start(1);
-      TestCluster.await(() -> cluster.member(1).groups.get(0).status().role().equals("LEADER"));
+      TestCluster.await(
+          () -> cluster.member(1).self().groups().get(0).status().role().equals("LEADER"));
       Thread.sleep(1_000); // a leader would drop the messages at once
       assertThat(cluster.member(1).catalog().policies()).as("the old catalog").hasSize(1);
       cluster.start(2);

@@ -37,7 +37,8 @@ class ReusedAddressTest {
         cluster.start(node);
       }
       // Node 2 answers at the address of node 4, and must not count as that founder either.
-      TestCluster.await(() -> cluster.member(1).founding.problems().toString().contains("[4, 5]"));
+      TestCluster.await(
+          () -> cluster.member(1).network().founding().problems().toString().contains("[4, 5]"));
       assertThat(cluster.member(1).status().found()).containsExactly(4, 5);
       cluster.awaitReady();
       QueueRef queue = ClusterMemberTest.declare(cluster.broker(1), "q", 0);

@@ -26,12 +26,12 @@ class StallTest {
       try {
         for (int node : nodes) {
           ClusterMember member = cluster.member(node);
-          Objects.requireNonNull(member.replicas.get(0)).loop().execute(released::join);
+          Objects.requireNonNull(member.shards().replicas().get(0)).loop().execute(released::join);
           member.broker().totals(0);
         }
         // No election can replace this leader.
         int local = QueueRef.localShard(1);
-        Objects.requireNonNull(cluster.member(1).replicas.get(local))
+        Objects.requireNonNull(cluster.member(1).shards().replicas().get(local))
             .loop()
             .execute(released::join);
         cluster.broker(2).totals(local);
@@ -48,7 +48,9 @@ class StallTest {
           assertThat(status.stalls(HealthCheck.SERVICE)).isNotEmpty();
           assertThat(status.stalls(HealthCheck.ROUTING)).isEmpty();
           assertThat(status.stalls(HealthCheck.LIVENESS)).isEmpty();
-          assertThat(cluster.member(node).linkServer.loops()).as("watched loops").isNotEmpty();
+          assertThat(cluster.member(node).network().linkServer().loops())
+              .as("watched loops")
+              .isNotEmpty();
         }
       } finally {
         released.complete(null);

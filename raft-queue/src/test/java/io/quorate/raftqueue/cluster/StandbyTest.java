@@ -148,7 +148,7 @@ class StandbyTest {
       cluster.awaitReady();
       cluster.start(3);
       LostNodesTest.awaitRecoveryWait(cluster, 3, "keeps its newer data");
-      TestCluster.await(() -> !cluster.member(2).lateNodes.problems().isEmpty());
+      TestCluster.await(() -> !cluster.member(2).recovery().lateNodes().problems().isEmpty());
       assertThat(cluster.directory(3).resolve("raft"))
           .isDirectoryNotContaining("glob:**/replaced-*");
       assertThat(cluster.member(3).status().groups())
@@ -173,7 +173,7 @@ class StandbyTest {
 
       // Its full disk blocks no publisher.
       cluster.freeSpace(standby).set(0);
-      TestCluster.await(() -> cluster.member(standby).diskAlarm.isOn());
+      TestCluster.await(() -> cluster.member(standby).self().diskAlarm().isOn());
       publish(cluster, 1, queue, 50);
       Thread.sleep(1_000); // two pings
       assertThat(cluster.broker(1).isWritable(List.of(queue))).isTrue();
@@ -218,7 +218,7 @@ class StandbyTest {
       TestCluster.await(
           LIMIT,
           () ->
-              cluster.member(other).groups.values().stream()
+              cluster.member(other).self().groups().values().stream()
                   .allMatch(group -> group.listeners().isEmpty()));
       assertThat(readAll(cluster, other, queue)).containsSubsequence(sent);
     }

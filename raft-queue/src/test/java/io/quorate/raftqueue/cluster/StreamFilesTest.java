@@ -211,7 +211,7 @@ class StreamFilesTest {
   private void awaitCurrent(int node) {
     await(
         () -> {
-          RaftGroup group = cluster.member(node).groups.get(0);
+          RaftGroup group = cluster.member(node).self().groups().get(0);
           return group != null
               && group.standing() == RaftGroup.Standing.CAUGHT_UP
               && group.status().members().contains(node);
@@ -219,7 +219,7 @@ class StreamFilesTest {
   }
 
   private int nodeWithoutReplica() {
-    List<Integer> holders = cluster.member(1).members.replicas(0);
+    List<Integer> holders = cluster.member(1).peers().members().replicas(0);
     return range(1, 5).stream()
         .map(Long::intValue)
         .filter(n -> !holders.contains(n))
@@ -247,7 +247,7 @@ class StreamFilesTest {
     }
     publish(1, SEGMENT + 20, LARGE);
     long lastTimeMs = streams(1).stats(stream).get(60, SECONDS).lastTimeMs();
-    await(() -> cluster.member(inside).clock.millis() > lastTimeMs + 100);
+    await(() -> cluster.member(inside).self().clock().millis() > lastTimeMs + 100);
     long late = published;
     publish(1, 1, 8, "rare");
     publish(1, 300, 100);
@@ -383,7 +383,7 @@ class StreamFilesTest {
         streams(3).read(stream, StreamCursor.atOffset(published), WAITS);
     CompletableFuture<Void> stall = new CompletableFuture<>();
     try {
-      cluster.member(3).replicas.get(0).loop().execute(stall::join);
+      cluster.member(3).shards().replicas().get(0).loop().execute(stall::join);
       publish(1, 1, 100);
       assertThat(next.get(60, SECONDS).next().offset()).isEqualTo(published);
       assertHasAll(3, 0);
@@ -404,7 +404,7 @@ class StreamFilesTest {
         streams(follower).read(stream, StreamCursor.atOffset(published), WAITS);
 
     // Its own links stay up, so the node still knows who leads.
-    cluster.member(follower).raft.refuse(Set.of(leader, 1 + follower % 3));
+    cluster.member(follower).network().raft().refuse(Set.of(leader, 1 + follower % 3));
     publish(leader, 1, 100);
 
     assertThat(next.get(60, SECONDS).next().offset()).isEqualTo(published);
@@ -545,7 +545,7 @@ class StreamFilesTest {
     await(
         () -> {
           publish(from, 1, 100);
-          return !cluster.member(from).groups.containsKey(0);
+          return !cluster.member(from).self().groups().containsKey(0);
         });
     await(() -> !Files.exists(cluster.directory(from).resolve("streams/0")));
     assertHasAll(from, 0);
@@ -583,8 +583,8 @@ class StreamFilesTest {
     MembershipTest.awaitRest(cluster, 1);
     await(
         () ->
-            cluster.member(standby).groups.size() == 3
-                && cluster.member(standby).groups.values().stream()
+            cluster.member(standby).self().groups().size() == 3
+                && cluster.member(standby).self().groups().values().stream()
                     .allMatch(group -> group.listeners().contains(standby)));
 
     List.of(1, standby).forEach(cluster::stop);
@@ -603,7 +603,12 @@ class StreamFilesTest {
     BackupTest.writeFirstData(backup, target);
     publish(1, 10, LARGE);
     streams(1).trim(stream, published).get(60, SECONDS);
-    cluster.member(1).members.replicas(0).forEach(node -> await(() -> segments(node).isEmpty()));
+    cluster
+        .member(1)
+        .peers()
+        .members()
+        .replicas(0)
+        .forEach(node -> await(() -> segments(node).isEmpty()));
     BackupTest.write(backup, target);
     List.of(1, 2, 3, 4).forEach(cluster::stop);
 

@@ -35,7 +35,7 @@ class VotersTest {
         LIMIT,
         () -> {
           found[0] = membership(cluster, asked);
-          RaftGroup catalog = cluster.member(asked).groups.get(RaftGroup.CATALOG);
+          RaftGroup catalog = cluster.member(asked).self().groups().get(RaftGroup.CATALOG);
           return test.test(found[0])
               && catalog.status().members().equals(found[0].voters())
               && catalog.listeners().equals(found[0].listeners());
@@ -140,7 +140,13 @@ class VotersTest {
                         .with(ClusterSettings.LEADS, config.nodeId() == 1 ? 4 : 2))) {
       cluster.startAll();
       TestCluster.await(
-          LIMIT, () -> cluster.member(cluster.leader(1, RaftGroup.CATALOG)).membership.isAtRest());
+          LIMIT,
+          () ->
+              cluster
+                  .member(cluster.leader(1, RaftGroup.CATALOG))
+                  .linkEvents()
+                  .membership()
+                  .isAtRest());
 
       Membership grown = membership(cluster, cluster.leader(1, RaftGroup.CATALOG));
       assertThat(grown.shards().values().stream().map(replicas -> replicas.get(0)))
@@ -154,7 +160,13 @@ class VotersTest {
     try (TestCluster cluster = new TestCluster(directory, 3).steady()) {
       cluster.startAll();
       TestCluster.await(
-          LIMIT, () -> cluster.member(cluster.leader(1, RaftGroup.CATALOG)).membership.isAtRest());
+          LIMIT,
+          () ->
+              cluster
+                  .member(cluster.leader(1, RaftGroup.CATALOG))
+                  .linkEvents()
+                  .membership()
+                  .isAtRest());
       int leader = cluster.leader(1, RaftGroup.CATALOG);
       int down = leader % 3 + 1;
       cluster.stop(down);

@@ -45,7 +45,7 @@ class RouterTest {
 
     Node(int number) throws IOException {
       identity = new LinkIdentity("c", number, 1);
-      server = new LinkServer(identity, events, SETTINGS);
+      server = new LinkServer(identity, () -> events, SETTINGS);
       router = new Router(number, () -> links, routesOfRaft::put, SETTINGS);
       events.ping = () -> Ping.newBuilder().putAllSilentMs(router.heardNodes()).build();
       port =

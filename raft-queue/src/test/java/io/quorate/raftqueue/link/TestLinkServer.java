@@ -17,7 +17,7 @@ public final class TestLinkServer implements AutoCloseable {
   private final Server server;
 
   public TestLinkServer(RecordingListener events, SettingValues settings) throws Exception {
-    links = new LinkServer(new LinkIdentity("c", 1, 1), events, settings);
+    links = new LinkServer(new LinkIdentity("c", 1, 1), () -> events, settings);
     server =
         new StreamNegotiator(TestPort.NO_REPLICAS, 1, null, Map.of(LinkServer.MAGIC, this::accept))
             .serve(NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0)))

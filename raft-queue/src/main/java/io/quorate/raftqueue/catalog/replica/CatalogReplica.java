@@ -40,6 +40,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,7 +83,7 @@ public final class CatalogReplica implements ReplicatedState {
 
   private final LocalCatalog catalog;
   private final int node;
-  private final Callbacks callbacks;
+  private final Supplier<Callbacks> callbacks;
   private final PropagationTracker propagation;
   private final Executor background;
   private final long snapshotBytes;
@@ -116,7 +117,7 @@ public final class CatalogReplica implements ReplicatedState {
       LocalCatalog catalog,
       int node,
       long incarnation,
-      Callbacks callbacks,
+      Supplier<Callbacks> callbacks,
       PropagationTracker propagation,
       Executor background,
       long snapshotBytes) {
@@ -177,15 +178,17 @@ public final class CatalogReplica implements ReplicatedState {
     }
     // A client that recovers declares what the end of its old connection is about to delete.
     LocalCatalog.Unchanged unchanged = removals.get() > 0 ? null : catalog.findUnchanged(proposal);
-    Runnable propose = () -> callbacks.sendToLeader(pending.add(proposal, user, future));
+    Runnable propose = () -> callbacks.get().sendToLeader(pending.add(proposal, user, future));
     if (unchanged == null) {
       propose.run();
     } else if (isLatest(unchanged.index())) {
       future.complete(unchanged.result());
     } else {
-      callbacks.sendToLeader(
-          questions.add(
-              unchanged.index(), future, () -> future.complete(unchanged.result()), propose));
+      callbacks
+          .get()
+          .sendToLeader(
+              questions.add(
+                  unchanged.index(), future, () -> future.complete(unchanged.result()), propose));
     }
     return future;
   }
@@ -199,8 +202,8 @@ public final class CatalogReplica implements ReplicatedState {
     // Not on the caller's thread: it may be one of the group's, which must not propose.
     background.execute(
         () -> {
-          pending.requests().forEach(callbacks::sendToLeader);
-          questions.requests().forEach(callbacks::sendToLeader);
+          pending.requests().forEach(callbacks.get()::sendToLeader);
+          questions.requests().forEach(callbacks.get()::sendToLeader);
         });
   }
 
@@ -221,7 +224,7 @@ public final class CatalogReplica implements ReplicatedState {
     if (leading) {
       grantLease(question, this::handleReply);
     } else {
-      callbacks.sendToLeader(question);
+      callbacks.get().sendToLeader(question);
     }
   }
 
@@ -303,7 +306,7 @@ public final class CatalogReplica implements ReplicatedState {
       propagation.await(index, onPropagated);
     }
     propagation.setApplied(node, index);
-    callbacks.onApplied(index);
+    callbacks.get().onApplied(index);
     lease.onApplied(index);
     RaftGroup current = group;
     if (current != null && (current.bytesSinceSnapshot() > snapshotBytes || current.hasLongLog())) {
@@ -349,7 +352,7 @@ public final class CatalogReplica implements ReplicatedState {
       }
     }
     leading = true;
-    callbacks.onLeading(epoch);
+    callbacks.get().onLeading(epoch);
   }
 
   @Override
@@ -358,7 +361,7 @@ public final class CatalogReplica implements ReplicatedState {
       leading = false;
       propagation.clear();
       batcher.clear();
-      callbacks.onNotLeading(epoch);
+      callbacks.get().onNotLeading(epoch);
     }
   }
 
@@ -438,8 +441,8 @@ public final class CatalogReplica implements ReplicatedState {
     }
     lastChangeIndex = catalog.appliedIndex();
     pending.failApplied(filter);
-    callbacks.onApplied(index);
-    callbacks.onRestored();
+    callbacks.get().onApplied(index);
+    callbacks.get().onRestored();
     lease.onApplied(index);
   }
 
@@ -450,6 +453,6 @@ public final class CatalogReplica implements ReplicatedState {
 
   @Override
   public void onLogFailed(Throwable cause) {
-    callbacks.onLogFailed(cause);
+    callbacks.get().onLogFailed(cause);
   }
 }

@@ -24,9 +24,11 @@ import io.quorate.raftqueue.link.InboundLink;
 import io.quorate.raftqueue.raft.NotProposedException;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.shard.ShardReplica;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -43,9 +45,10 @@ public final class ReplicaRequests {
   private final Map<Integer, RaftGroup> groups;
   private final ShardReplicas replicas;
   private final BackupSnapshots snapshots;
-  private volatile Function<ByteString, CompletableFuture<ByteString>> admin =
-      request ->
-          RefusedException.future(Reason.UNAVAILABLE, "the node has not started its HTTP API yet");
+
+  /** What replies to {@link #ask(ByteString)}, by the prefix of the request. */
+  private final Map<ByteString, Function<ByteString, CompletableFuture<ByteString>>> handlers =
+      new ConcurrentHashMap<>();
 
   /**
    * @param groups the groups with a replica on this node, by number; filled while the node starts
@@ -94,12 +97,19 @@ public final class ReplicaRequests {
 
   // ---- the administration
 
-  public void setAdmin(Function<ByteString, CompletableFuture<ByteString>> handler) {
-    admin = handler;
+  public void onAsked(
+      ByteString prefix, Function<ByteString, CompletableFuture<ByteString>> handler) {
+    handlers.put(prefix, handler);
   }
 
   public CompletableFuture<ByteString> ask(ByteString request) {
-    return admin.apply(request);
+    return handlers.entrySet().stream()
+        .filter(handler -> request.startsWith(handler.getKey()))
+        .max(Comparator.comparingInt(handler -> handler.getKey().size()))
+        .map(handler -> handler.getValue().apply(request.substring(handler.getKey().size())))
+        .orElseGet(
+            () ->
+                RefusedException.future(Reason.UNAVAILABLE, "the administration has not started"));
   }
 
   private void ask(InboundLink link, AdminRequest request) {

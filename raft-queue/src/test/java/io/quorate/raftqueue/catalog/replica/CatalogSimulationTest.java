@@ -344,7 +344,13 @@ class CatalogSimulationTest {
       catalog.apply(0, founding);
       replica =
           new CatalogReplica(
-              catalog, id, 1, this, propagation, task -> cluster.events.add(task), Long.MAX_VALUE);
+              catalog,
+              id,
+              1,
+              () -> this,
+              propagation,
+              task -> cluster.events.add(task),
+              Long.MAX_VALUE);
       replica.join(
           (RaftGroup)
               Proxy.newProxyInstance(

@@ -68,7 +68,7 @@ final class LargeCluster implements CatalogReplica.Callbacks, CatalogLease.Timer
         queue -> forEachReplica(queue.ref(), one -> one.definitionChanged(queue.ref().id())));
     catalogReplica =
         new CatalogReplica(
-            catalog, 1, 1, this, propagation, task -> time.after(0, task), Long.MAX_VALUE);
+            catalog, 1, 1, () -> this, propagation, task -> time.after(0, task), Long.MAX_VALUE);
     definitions = new CatalogQueues(catalog, catalogReplica, new VhostBytes(), null);
     InstantRaft catalogGroup = new InstantRaft(RaftGroup.CATALOG, time);
     catalogGroup.add(1, catalogReplica);
