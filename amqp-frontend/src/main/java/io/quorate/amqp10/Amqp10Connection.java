@@ -135,11 +135,6 @@ public final class Amqp10Connection implements ClientEndpoint.Protocol, FrameRea
   // ---- input
 
   @Override
-  public boolean isWaiting() {
-    return endpoint.isWaiting();
-  }
-
-  @Override
   public void resumeInput() {
     reader.resume(this);
   }

@@ -160,11 +160,6 @@ public final class StreamConnection implements ClientEndpoint.Protocol, FrameRea
   // ---- input
 
   @Override
-  public boolean isWaiting() {
-    return endpoint.isWaiting();
-  }
-
-  @Override
   public void resumeInput() {
     reader.resume(this);
   }

@@ -123,11 +123,6 @@ public final class Connection implements ClientEndpoint.Protocol, FrameHandler {
   }
 
   @Override
-  public boolean isWaiting() {
-    return endpoint.isWaiting();
-  }
-
-  @Override
   public void resumeInput() {
     decoder.resume(this);
   }

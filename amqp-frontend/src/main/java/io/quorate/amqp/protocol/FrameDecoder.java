@@ -8,13 +8,11 @@ import static io.quorate.amqp.protocol.ProtocolConstants.FRAME_METHOD;
 import static io.quorate.amqp.protocol.ProtocolConstants.FRAME_MIN_SIZE;
 
 import io.quorate.frontend.wire.Decoder;
-import io.quorate.frontend.wire.InputBuffer;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * Decodes the octets of a connection into frames (specification 4.2.2, 4.2.3). The input may be cut
- * anywhere.
+ * Decodes the octets of a connection into frames (specification 4.2.2, 4.2.3).
  *
  * <pre>
  * OPENING --8 octets, AMQP 0 0 9 1 or AMQP 1 1 0 9--> HEADER
@@ -30,11 +28,8 @@ import java.util.Arrays;
  * <p>After an error the boundaries of frames are unknown. The peer still answers {@code
  * connection.close} with {@code connection.close-ok}, which is always the same twelve octets: the
  * decoder searches the dropped input for them.
- *
- * <p>A frame that is complete in the input is passed on as a slice, without a copy; see {@link
- * InputBuffer} for others. Not thread-safe.
  */
-public final class FrameDecoder implements Decoder {
+public final class FrameDecoder extends Decoder<FrameHandler> {
   /** Octets of a frame besides its payload: type, channel, size and end octet. */
   public static final int FRAME_OVERHEAD = 8;
 
@@ -71,17 +66,16 @@ public final class FrameDecoder implements Decoder {
   }
 
   private State state;
-  private int frameMax;
   private final byte[] header = new byte[8];
   private int headerFilled;
   private int type;
   private int channel;
   private int size;
-  private final InputBuffer buffer = new InputBuffer();
   private int closeOkSeen;
   private boolean closeOkHandedOver;
 
   private FrameDecoder(State state, int frameMax) {
+    super(frameMax);
     this.state = state;
     setMaxSize(frameMax);
   }
@@ -115,7 +109,7 @@ public final class FrameDecoder implements Decoder {
     if (frameMax < FRAME_MIN_SIZE) {
       throw new IllegalArgumentException("frame-max " + frameMax + " is under " + FRAME_MIN_SIZE);
     }
-    this.frameMax = frameMax;
+    super.setMaxSize(frameMax);
   }
 
   /** The current state. */
@@ -126,40 +120,27 @@ public final class FrameDecoder implements Decoder {
   /** Drops incomplete frames, and all further input other than {@code connection.close-ok}. */
   @Override
   public void fail() {
+    super.fail();
     state = State.FAILED;
-    buffer.clear();
   }
 
   /**
-   * Consumes the input and passes each complete frame to the handler. An exception of the handler
-   * leaves the input after the frame that caused it; the rest may be fed again.
-   *
-   * @param in the next octets; the handler sees slices of it during this call only
    * @throws ProtocolException FRAME_ERROR for malformed frames, UNEXPECTED_FRAME for content on
-   *     channel 0 and heartbeats on others; frames before the malformed one were passed on
+   *     channel 0 and heartbeats on others
    */
-  public void feed(ByteBuffer in, FrameHandler handler) {
-    ByteBuffer all = buffer.resume(in);
-    while (all.hasRemaining()) {
-      if (handler.isWaiting()) {
-        buffer.hold(all);
-        return;
-      }
-      switch (state) {
-        case OPENING -> opening(all, handler);
-        case HEADER -> header(all);
-        case PAYLOAD -> payload(all, handler);
-        case FAILED -> failed(all, handler);
-      }
+  @Override
+  protected void decode(ByteBuffer in, FrameHandler handler) {
+    if (state == State.PAYLOAD) {
+      payload(in, handler);
+    } else if (state == State.HEADER) {
+      header(in);
+    } else {
+      opening(in, handler);
     }
   }
 
-  /** The handler waits no more: decodes the input that had to wait. */
-  public void resume(FrameHandler handler) {
-    feed(ByteBuffer.allocate(0), handler);
-  }
-
-  private void failed(ByteBuffer in, FrameHandler handler) {
+  @Override
+  protected void drop(ByteBuffer in, FrameHandler handler) {
     while (in.hasRemaining() && closeOkSeen < CLOSE_OK.length) {
       byte octet = in.get();
       if (octet != CLOSE_OK[closeOkSeen]) {
@@ -247,7 +228,7 @@ public final class FrameDecoder implements Decoder {
       default ->
           throw failed(ReplyCode.FRAME_ERROR, "a frame of type " + type + ", not 1, 2, 3 or 8");
     }
-    if (announced > frameMax) { // without its overhead, see setMaxSize
+    if (announced > maxSize) { // without its overhead, see setMaxSize
       throw failed(
           ReplyCode.FRAME_ERROR,
           "a frame of "
@@ -255,7 +236,7 @@ public final class FrameDecoder implements Decoder {
               + " octets on channel "
               + channel
               + ", over the frame-max of "
-              + frameMax);
+              + maxSize);
     }
   }
 
@@ -290,10 +271,5 @@ public final class FrameDecoder implements Decoder {
   private ProtocolException failed(ReplyCode code, String text) {
     fail();
     return ProtocolException.of(code, text);
-  }
-
-  /** The octets that it has read and not passed on. */
-  public int undecodedBytes() {
-    return buffer.size();
   }
 }

@@ -1,9 +1,10 @@
 package io.quorate.amqp.protocol;
 
+import io.quorate.frontend.wire.Decoder;
 import java.nio.ByteBuffer;
 
 /** Receives the frames of a {@link FrameDecoder}, in order, on the thread that feeds it. */
-public interface FrameHandler {
+public interface FrameHandler extends Decoder.Receiver {
   /** The peer opened with {@code AMQP 0 0 9 1}. Called at most once, before any frame. */
   void onProtocolHeader();
 
@@ -28,10 +29,5 @@ public interface FrameHandler {
   /** A body frame that came in several reads. Its array is its own, so the handler may keep it. */
   default void onAssembledBody(int channel, ByteBuffer payload) {
     onFrame(ProtocolConstants.FRAME_BODY, channel, payload);
-  }
-
-  /** Whether later input has to wait; {@link FrameDecoder#resume} continues. */
-  default boolean isWaiting() {
-    return false;
   }
 }

@@ -1,21 +1,15 @@
 package io.quorate.amqp10.protocol;
 
 import io.quorate.frontend.wire.Decoder;
-import io.quorate.frontend.wire.InputBuffer;
 import java.nio.ByteBuffer;
 
 /**
- * Splits the octets of a client into protocol headers and frames (specification 2.2, 2.3). The
- * input may be cut anywhere. A header and the size of a frame cannot be confused: read as a size,
- * {@code AMQP} is over a gigabyte.
- *
- * <p>A frame that is complete in the input is passed on as a slice, without a copy. Not
- * thread-safe.
+ * Splits the octets of a client into protocol headers and frames (specification 2.2, 2.3). A header
+ * and the size of a frame cannot be confused: read as a size, {@code AMQP} is over a gigabyte.
  */
-public final class FrameReader implements Decoder {
+public final class FrameReader extends Decoder<FrameReader.Handler> {
 
-  /** Receives what was read, in order, on the thread that feeds the reader. */
-  public interface Handler {
+  public interface Handler extends Receiver {
 
     /**
      * The client asks for a protocol.
@@ -31,61 +25,29 @@ public final class FrameReader implements Decoder {
      * @param body valid during this call only
      */
     void onFrame(int type, int channel, ByteBuffer body);
-
-    /** Whether later input has to wait; {@link FrameReader#resume} continues. */
-    boolean isWaiting();
   }
 
   private static final int HEADER_SIZE = 8;
   private static final int AMQP = 'A' << 24 | 'M' << 16 | 'Q' << 8 | 'P';
 
-  private int maxFrameSize;
   private final ByteBuffer header = ByteBuffer.allocate(HEADER_SIZE);
   // of a frame whose header is read; 0 before it
   private int frameSize;
-  private final InputBuffer buffer = new InputBuffer();
-  private boolean failed;
-
-  public FrameReader(int maxFrameSize) {
-    this.maxFrameSize = maxFrameSize;
-  }
-
-  /** Sets the maximum size of later frames, in octets with their header. */
-  @Override
-  public void setMaxSize(int maxFrameSize) {
-    this.maxFrameSize = maxFrameSize;
-  }
-
-  /** Drops all further input. */
-  @Override
-  public void fail() {
-    failed = true;
-    buffer.clear();
-  }
 
   /**
-   * Consumes the input.
-   *
-   * @throws EndpointException framing-error; all further input is dropped
+   * @param maxFrameSize the largest frame, with its header
    */
-  public void feed(ByteBuffer in, Handler handler) {
-    ByteBuffer all = buffer.resume(in);
-    while (all.hasRemaining()) {
-      if (failed) {
-        all.position(all.limit());
-      } else if (handler.isWaiting()) {
-        buffer.hold(all);
-      } else if (frameSize == 0) {
-        header(all, handler);
-      } else {
-        body(all, handler);
-      }
-    }
+  public FrameReader(int maxFrameSize) {
+    super(maxFrameSize);
   }
 
-  /** The handler waits no more: reads the input that had to wait. */
-  public void resume(Handler handler) {
-    feed(ByteBuffer.allocate(0), handler);
+  @Override
+  protected void decode(ByteBuffer in, Handler handler) {
+    if (frameSize == 0) {
+      header(in, handler);
+    } else {
+      body(in, handler);
+    }
   }
 
   private void header(ByteBuffer in, Handler handler) {
@@ -104,9 +66,8 @@ public final class FrameReader implements Decoder {
     }
     long announced = header.getInt(0) & 0xffff_ffffL;
     int bodyOffset = 4 * (header.get(4) & 0xff);
-    if (announced < HEADER_SIZE || announced > maxFrameSize) {
-      throw malformed(
-          "a frame of %d octets: expected %d to %d", announced, HEADER_SIZE, maxFrameSize);
+    if (announced < HEADER_SIZE || announced > maxSize) {
+      throw malformed("a frame of %d octets: expected %d to %d", announced, HEADER_SIZE, maxSize);
     }
     if (bodyOffset < HEADER_SIZE || bodyOffset > announced) {
       throw malformed(
@@ -141,10 +102,5 @@ public final class FrameReader implements Decoder {
   private EndpointException malformed(String text, Object... values) {
     fail();
     return EndpointException.connection(Condition.FRAMING_ERROR, text, values);
-  }
-
-  /** The octets that it has read and not passed on. */
-  public int undecodedBytes() {
-    return buffer.size();
   }
 }

@@ -255,7 +255,7 @@ final class NettyTransport implements Transport {
   public void tune(int frameMax, int sendSeconds, int receiveSeconds) {
     frameMaxBytes = frameMax;
     ClientProtocol spoken = protocol;
-    if (spoken != null) {
+    if (spoken != null && spoken.decoder() != null) {
       spoken.decoder().setMaxSize(frameMax);
     }
     heartbeats.start(sendSeconds, receiveSeconds);
@@ -305,7 +305,7 @@ final class NettyTransport implements Transport {
     if (!closing) {
       closing = true;
       ClientProtocol spoken = protocol;
-      if (spoken != null) {
+      if (spoken != null && spoken.decoder() != null) {
         spoken.decoder().fail();
       }
       heartbeats.stop();

@@ -9,7 +9,6 @@ import io.quorate.amqp.protocol.FrameDecoder;
 import io.quorate.amqp.protocol.FrameWriter;
 import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.amqp10.Amqp10Connection;
-import io.quorate.amqp10.protocol.EndpointException;
 import io.quorate.amqp10.protocol.FrameReader;
 import io.quorate.amqp10.protocol.Frames;
 import io.quorate.frontend.core.AmqpSettings;
@@ -20,7 +19,6 @@ import io.quorate.frontend.wire.Decoder;
 import io.quorate.mqtt.MqttConnection;
 import io.quorate.mqtt.MqttNode;
 import io.quorate.mqtt.MqttSettings;
-import io.quorate.mqtt.protocol.MqttException;
 import io.quorate.mqtt.protocol.PacketReader;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.stomp.StompConnection;
@@ -29,11 +27,11 @@ import io.quorate.streams.Address;
 import io.quorate.streams.StreamClientSettings;
 import io.quorate.streams.StreamConnection;
 import io.quorate.streams.protocol.Command;
-import io.quorate.streams.protocol.FrameException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.function.Consumer;
 import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SNIServerName;
@@ -76,13 +74,7 @@ enum Protocol {
           connection.endpoint(),
           reader,
           reader::undecodedBytes,
-          bytes -> {
-            try {
-              reader.feed(bytes, connection);
-            } catch (EndpointException e) {
-              connection.onFailure(e);
-            }
-          },
+          feeding(reader, connection, connection::onFailure),
           out -> Frames.end(out, Frames.begin(out, Frames.TYPE_AMQP, 0)));
     }
   },
@@ -101,13 +93,7 @@ enum Protocol {
           connection.endpoint(),
           reader,
           reader::undecodedBytes,
-          bytes -> {
-            try {
-              reader.feed(bytes, connection);
-            } catch (MqttException e) {
-              connection.onFailure(e);
-            }
-          },
+          feeding(reader, connection, connection::onFailure),
           out -> {});
     }
   },
@@ -129,13 +115,7 @@ enum Protocol {
           connection.endpoint(),
           reader,
           connection::undecodedBytes,
-          bytes -> {
-            try {
-              reader.feed(bytes, connection);
-            } catch (FrameException e) {
-              connection.onFailure(e);
-            }
-          },
+          feeding(reader, connection, connection::onFailure),
           out ->
               new io.quorate.streams.protocol.FrameWriter(out, Command.HEARTBEAT.key(), 1).end());
     }
@@ -156,7 +136,7 @@ enum Protocol {
               WebSockets.isUsed(client.pipeline()));
       return new ClientProtocol(
           connection.endpoint(),
-          Decoder.SELF_CONTAINED,
+          null,
           connection::undecodedBytes,
           connection::onInput,
           out -> out.putByte('\n'));
@@ -230,5 +210,16 @@ enum Protocol {
       }
     }
     return new Address(local.getAddress().getHostAddress(), local.getPort());
+  }
+
+  private static <R extends Decoder.Receiver> Consumer<ByteBuffer> feeding(
+      Decoder<R> reader, R connection, Consumer<RuntimeException> onFailure) {
+    return bytes -> {
+      try {
+        reader.feed(bytes, connection);
+      } catch (RuntimeException e) {
+        onFailure.accept(e);
+      }
+    };
   }
 }

@@ -1,35 +1,23 @@
 package io.quorate.mqtt.protocol;
 
 import io.quorate.frontend.wire.Decoder;
-import io.quorate.frontend.wire.InputBuffer;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Splits the octets of a client into packets (specification 2.1). The input may be cut anywhere.
- *
- * <p>A packet that is complete in the input is passed on as a slice, without a copy. Not
- * thread-safe.
- */
-public final class PacketReader implements Decoder {
+/** Splits the octets of a client into packets (specification 2.1). */
+public final class PacketReader extends Decoder<PacketReader.Handler> {
 
-  /** Receives what was read, in order, on the thread that feeds the reader. */
-  public interface Handler {
+  public interface Handler extends Receiver {
 
     /**
      * @param flags the lower four bits of the first octet
      * @param body behind the fixed header; valid during this call only
      */
     void onPacket(PacketType type, int flags, ByteBuffer body);
-
-    /** Whether later input has to wait; {@link PacketReader#resume} continues. */
-    boolean isWaiting();
   }
 
   /** A size has at most so many octets. */
   private static final int MAX_SIZE_OCTETS = 4;
-
-  private int maxSize;
 
   // of the packet that is being read; null before its first octet
   private @Nullable PacketType type;
@@ -38,51 +26,20 @@ public final class PacketReader implements Decoder {
   private int sizeOctets;
   private boolean isSizeKnown;
 
-  private final InputBuffer buffer = new InputBuffer();
-  private boolean failed;
-
   /**
    * @param maxSize the largest packet, without its fixed header
    */
   public PacketReader(int maxSize) {
-    this.maxSize = maxSize;
+    super(maxSize);
   }
 
   @Override
-  public void setMaxSize(int octets) {
-    maxSize = octets;
-  }
-
-  /** Drops all further input. */
-  @Override
-  public void fail() {
-    failed = true;
-    buffer.clear();
-  }
-
-  /**
-   * Consumes the input.
-   *
-   * @throws MqttException if it is malformed; all further input is dropped
-   */
-  public void feed(ByteBuffer in, Handler handler) {
-    ByteBuffer all = buffer.resume(in);
-    while (all.hasRemaining()) {
-      if (failed) {
-        all.position(all.limit());
-      } else if (handler.isWaiting()) {
-        buffer.hold(all);
-      } else if (isSizeKnown) {
-        body(all, handler);
-      } else {
-        header(all.get() & 0xff, handler);
-      }
+  protected void decode(ByteBuffer in, Handler handler) {
+    if (isSizeKnown) {
+      body(in, handler);
+    } else {
+      header(in.get() & 0xff, handler);
     }
-  }
-
-  /** The handler waits no more: reads the input that had to wait. */
-  public void resume(Handler handler) {
-    feed(ByteBuffer.allocate(0), handler);
   }
 
   private void header(int octet, Handler handler) {
@@ -131,10 +88,5 @@ public final class PacketReader implements Decoder {
     if (read != null) {
       handler.onPacket(read, flags, body);
     }
-  }
-
-  /** The octets that it has read and not passed on. */
-  public int undecodedBytes() {
-    return buffer.size();
   }
 }

@@ -1,26 +1,18 @@
 package io.quorate.streams.protocol;
 
 import io.quorate.frontend.wire.Decoder;
-import io.quorate.frontend.wire.InputBuffer;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Cuts the octets of a connection into frames. The input may be cut anywhere. A frame that is
- * complete in the input is passed on as a slice, without a copy. Not thread-safe.
- */
-public final class FrameReader implements Decoder {
+/** Cuts the octets of a connection into frames. */
+public final class FrameReader extends Decoder<FrameReader.Handler> {
 
-  /** Receives what was read, in order, on the thread that feeds the reader. */
-  public interface Handler {
+  public interface Handler extends Receiver {
 
     /**
      * @param frame from its key on; valid during this call only
      */
     void onFrame(FieldReader frame);
-
-    /** Whether later input has to wait; {@link FrameReader#resume} continues. */
-    boolean isWaiting();
   }
 
   /** The largest frame before a client has logged in; it can hold a token. */
@@ -29,28 +21,23 @@ public final class FrameReader implements Decoder {
   /** A key and a version. */
   private static final int MIN_SIZE = 4;
 
-  private final InputBuffer buffer = new InputBuffer();
-  private int maxSize = INITIAL_MAX_SIZE;
-
   /** Of the frame that is being read, without these four octets. */
   private int size;
 
   private int sizeOctets;
-  private boolean hasFailed;
 
   /** 0 while no frame may exceed the maximum size. */
   private int maxEntryBytes;
 
   private @Nullable PublishCutter cutter;
 
+  public FrameReader() {
+    super(INITIAL_MAX_SIZE);
+  }
+
   /** Whether the first eight octets of a client are those of PeerProperties, as they must be. */
   public static boolean isFirst(long octets) {
     return octets >>> 56 == 0 && (int) octets == ((Command.PEER_PROPERTIES.key() << 16) | 1);
-  }
-
-  @Override
-  public void setMaxSize(int octets) {
-    maxSize = octets;
   }
 
   /** From now on a Publish frame can have any size. A large one is passed on as several frames. */
@@ -63,44 +50,26 @@ public final class FrameReader implements Decoder {
     return cutter != null;
   }
 
-  /** Drops all further input. */
   @Override
   public void fail() {
-    hasFailed = true;
+    super.fail();
     cutter = null;
-    buffer.clear();
   }
 
-  /**
-   * Consumes the input.
-   *
-   * @throws FrameException if a size is impossible; all further input is dropped
-   */
-  public void feed(ByteBuffer in, Handler handler) {
-    ByteBuffer all = buffer.resume(in);
-    while (all.hasRemaining()) {
-      if (hasFailed) {
-        all.position(all.limit());
-      } else if (handler.isWaiting()) {
-        buffer.hold(all);
-      } else if (cutter != null) {
-        readPart(cutter, all, handler);
-      } else if (sizeOctets < Integer.BYTES) {
-        readSize(all.get() & 0xff);
-      } else {
-        ByteBuffer frame = buffer.take(all, size);
-        if (frame != null) {
-          size = 0;
-          sizeOctets = 0;
-          handler.onFrame(new FieldReader(frame));
-        }
+  @Override
+  protected void decode(ByteBuffer in, Handler handler) {
+    if (cutter != null) {
+      readPart(cutter, in, handler);
+    } else if (sizeOctets < Integer.BYTES) {
+      readSize(in.get() & 0xff);
+    } else {
+      ByteBuffer frame = buffer.take(in, size);
+      if (frame != null) {
+        size = 0;
+        sizeOctets = 0;
+        handler.onFrame(new FieldReader(frame));
       }
     }
-  }
-
-  /** The handler waits no more: reads the input that had to wait. */
-  public void resume(Handler handler) {
-    feed(ByteBuffer.allocate(0), handler);
   }
 
   private void readPart(PublishCutter large, ByteBuffer in, Handler handler) {
@@ -137,7 +106,7 @@ public final class FrameReader implements Decoder {
     throw FrameException.tooLarge("frame", maxSize, size);
   }
 
-  /** The octets that it has read and not passed on. */
+  @Override
   public int undecodedBytes() {
     return buffer.size() + (cutter == null ? 0 : cutter.heldBytes());
   }

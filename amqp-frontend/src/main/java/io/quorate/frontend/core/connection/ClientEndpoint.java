@@ -8,6 +8,7 @@ import io.quorate.frontend.core.socket.EventQueue;
 import io.quorate.frontend.core.socket.KeptMemory;
 import io.quorate.frontend.core.socket.OutputMemory;
 import io.quorate.frontend.core.socket.Peer;
+import io.quorate.frontend.wire.Decoder;
 import io.quorate.frontend.wire.OctetText;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientChannel;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
@@ -57,9 +58,14 @@ public final class ClientEndpoint {
   /**
    * What protocols do differently. {@code toString} names the client, with its address, for logs.
    */
-  public interface Protocol {
+  public interface Protocol extends Decoder.Receiver {
 
     ClientEndpoint endpoint();
+
+    @Override
+    default boolean isWaiting() {
+      return endpoint().isWaiting();
+    }
 
     default FrontendContext context() {
       return endpoint().context;
