@@ -1,9 +1,7 @@
 package io.quorate.bridge;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.amqp.protocol.BasicProperties;
-import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.PropertyEncoder;
@@ -12,7 +10,6 @@ import io.quorate.raftqueue.api.message.ConsumerHandle;
 import io.quorate.raftqueue.api.message.MessageSize;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -110,9 +107,7 @@ public final class Parcel {
   /** A header as it was delivered; null without it, or if the properties are malformed. */
   public @Nullable Object originalHeader(String name) {
     try {
-      Map<String, @Nullable Object> headers =
-          original.getProperties().isEmpty() ? null : BasicFormat.properties(original).headers();
-      return headers == null ? null : headers.get(name);
+      return original.getProperties().isEmpty() ? null : BasicFormat.header(original, name);
     } catch (ProtocolException malformed) {
       return null;
     }
@@ -179,57 +174,28 @@ public final class Parcel {
 
   /** Converts the message to AMQP 0-9-1. */
   public void setProperties(BasicProperties properties) {
-    message = withProperties(message, properties);
+    message =
+        BasicFormat.convert(message).toBuilder()
+            .setProperties(PropertyEncoder.encode(properties))
+            .build();
   }
 
   /** For a destination that would refuse the sender's name, or must not trust it. */
   public void removeUserId() {
     BasicProperties own = properties();
     if (own.userId() != null) {
-      setProperties(
-          new BasicProperties(
-              own.contentType(),
-              own.contentEncoding(),
-              own.headers(),
-              own.deliveryMode(),
-              own.priority(),
-              own.correlationId(),
-              own.replyTo(),
-              own.expiration(),
-              own.messageId(),
-              own.timestamp(),
-              own.type(),
-              null,
-              own.appId(),
-              own.clusterId()));
+      setProperties(PropertyEncoder.toBuilder(own).userId(null).build());
     }
   }
 
   /** Changes a copy of the headers. A message that is left without any has no table. */
   public void editHeaders(Consumer<Map<String, @Nullable Object>> edit) {
-    message = withHeaders(message, edit);
+    message = BasicFormat.withHeaders(message, edit);
   }
 
   /** Whether a message may have a header. Cheaper than to decode the headers of each message. */
   public static boolean mentions(Message message, String header) {
     return message.getProperties().toString(StandardCharsets.ISO_8859_1).contains(header);
-  }
-
-  /** As {@link #editHeaders}. */
-  public static Message withHeaders(Message message, Consumer<Map<String, @Nullable Object>> edit) {
-    Message basic = BasicFormat.convert(message);
-    BasicProperties properties = BasicFormat.properties(basic);
-    Map<String, @Nullable Object> before = properties.headers();
-    Map<String, @Nullable Object> headers =
-        before == null ? new LinkedHashMap<>() : new LinkedHashMap<>(before);
-    edit.accept(headers);
-    return withProperties(basic, PropertyEncoder.withHeaders(properties, headers));
-  }
-
-  private static Message withProperties(Message message, BasicProperties properties) {
-    return BasicFormat.convert(message).toBuilder()
-        .setProperties(UnsafeByteOperations.unsafeWrap(ContentHeader.encode(properties)))
-        .build();
   }
 
   /** Whether the destination has acked it, in the commit that stored it. */

@@ -31,6 +31,7 @@ public final class ProducerNumbers {
     PublishOptions options = PublishedMessage.of(BasicFormat.convert(message)).options();
     return options.number() == null || PublishHeaders.isOfTransit(options)
         ? message
-        : Parcel.withHeaders(message, headers -> headers.keySet().removeAll(PublishHeaders.HIDDEN));
+        : BasicFormat.withHeaders(
+            message, headers -> headers.keySet().removeAll(PublishHeaders.HIDDEN));
   }
 }

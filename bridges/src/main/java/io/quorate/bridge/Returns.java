@@ -1,5 +1,6 @@
 package io.quorate.bridge;
 
+import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.DeliveryCounts;
 import io.quorate.message.v1.Message;
 import java.security.MessageDigest;
@@ -85,7 +86,7 @@ public final class Returns {
 
   private static byte[] digest(Parcel parcel) {
     Message message =
-        Parcel.withHeaders(parcel.original(), headers -> COUNTS.forEach(headers::remove));
+        BasicFormat.withHeaders(parcel.original(), headers -> COUNTS.forEach(headers::remove));
     try {
       MessageDigest digest = MessageDigest.getInstance("SHA-256");
       digest.update(message.toBuilder().clearBody().build().toByteArray());

@@ -81,12 +81,10 @@ public final class AddedAnnotations {
     } else {
       plain = BasicFormat.convertKeepingArrival(plain);
       BasicProperties properties = BasicFormat.propertiesWithoutArrival(plain);
-      Map<String, @Nullable Object> headers = new LinkedHashMap<>();
-      if (properties.headers() != null) {
-        headers.putAll(properties.headers());
-      }
+      Map<String, @Nullable Object> headers = PropertyEncoder.copyHeaders(properties);
       headers.putAll(BasicFormat.toHeaders(added));
-      merged = PropertyEncoder.encode(properties, headers, properties.replyTo());
+      merged =
+          PropertyEncoder.encode(PropertyEncoder.toBuilder(properties).headers(headers).build());
     }
     return merged.size() > Math.max(MAX_PROPERTY_BYTES, plain.getProperties().size())
         ? plain

@@ -71,10 +71,7 @@ public final class Amqp10Format {
    */
   private static void writeSections(
       WireWriter out, Delivery delivery, BasicProperties basic, boolean isEncoded) {
-    Map<String, @Nullable Object> headers = new LinkedHashMap<>();
-    if (basic.headers() != null) {
-      headers.putAll(basic.headers());
-    }
+    Map<String, @Nullable Object> headers = PropertyEncoder.copyHeaders(basic);
     Object replyToTopic = headers.remove(BasicFormat.REPLY_TO_TOPIC);
     Integer deliveryMode = basic.deliveryMode();
     Map<Object, @Nullable Object> annotations = annotations(headers);

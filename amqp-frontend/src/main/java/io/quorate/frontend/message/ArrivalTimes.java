@@ -1,11 +1,9 @@
 package io.quorate.frontend.message;
 
 import io.quorate.amqp.protocol.BasicProperties;
-import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.amqp10.protocol.Symbol;
 import io.quorate.message.v1.Message;
 import java.util.Date;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -56,20 +54,17 @@ public enum ArrivalTimes {
     if (arrivalMs == 0) {
       return basic;
     }
-    BasicProperties own = ContentHeader.of(0, basic.getProperties().toByteArray()).properties();
-    Map<String, @Nullable Object> headers = new LinkedHashMap<>();
-    if (own.headers() != null) {
-      headers.putAll(own.headers());
-    }
+    BasicProperties own = PropertyEncoder.decode(basic.getProperties());
+    Map<String, @Nullable Object> headers = PropertyEncoder.copyHeaders(own);
     boolean isForced = basic.getIsArrivalForced();
     if (replaces(basic, headers)) {
       headers.put(HEADER, arrivalMs);
     }
-    Long seconds = own.timestamp();
+    long seconds = isForced || own.timestamp() == null ? arrivalMs / 1_000 : own.timestamp();
+    BasicProperties stamped =
+        PropertyEncoder.toBuilder(own).headers(headers).timestamp(seconds).build();
     return basic.toBuilder()
-        .setProperties(
-            PropertyEncoder.encodeWithTimestamp(
-                own, headers, isForced || seconds == null ? arrivalMs / 1_000 : seconds))
+        .setProperties(PropertyEncoder.encode(stamped))
         .clearArrivalMs()
         .clearIsArrivalForced()
         .build();

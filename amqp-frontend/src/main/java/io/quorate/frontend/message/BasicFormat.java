@@ -1,9 +1,7 @@
 package io.quorate.frontend.message;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.amqp.protocol.BasicProperties;
-import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.amqp.protocol.FieldWriter;
 import io.quorate.amqp10.protocol.ArrayValue;
 import io.quorate.amqp10.protocol.Header;
@@ -20,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Messages for consumers of AMQP 0-9-1, with RabbitMQ's rules for those of other protocols. */
@@ -39,8 +38,7 @@ public final class BasicFormat {
   static final String LONG_CORRELATION_ID = "x-correlation-id";
 
   /** The properties of a message that has none. */
-  public static final ByteString NO_PROPERTIES =
-      ByteString.copyFrom(ContentHeader.encode(BasicProperties.EMPTY));
+  public static final ByteString NO_PROPERTIES = PropertyEncoder.encode(BasicProperties.EMPTY);
 
   private BasicFormat() {}
 
@@ -69,7 +67,7 @@ public final class BasicFormat {
 
   /** The properties that consumers of AMQP 0-9-1 see. */
   public static BasicProperties properties(Message message) {
-    return ContentHeader.of(0, convert(message).getProperties().toByteArray()).properties();
+    return PropertyEncoder.decode(convert(message).getProperties());
   }
 
   /** The value of one of the headers that consumers of AMQP 0-9-1 see; null without it. */
@@ -78,10 +76,22 @@ public final class BasicFormat {
     return headers == null ? null : headers.get(name);
   }
 
+  /**
+   * Converts a message and changes its headers. A message that is left without any has no table.
+   */
+  public static Message withHeaders(Message message, Consumer<Map<String, @Nullable Object>> edit) {
+    Message basic = convert(message);
+    BasicProperties own = PropertyEncoder.decode(basic.getProperties());
+    Map<String, @Nullable Object> headers = PropertyEncoder.copyHeaders(own);
+    edit.accept(headers);
+    BasicProperties edited =
+        PropertyEncoder.toBuilder(own).headers(headers.isEmpty() ? null : headers).build();
+    return basic.toBuilder().setProperties(PropertyEncoder.encode(edited)).build();
+  }
+
   /** As {@link #convertKeepingArrival}. */
   static BasicProperties propertiesWithoutArrival(Message message) {
-    return ContentHeader.of(0, convertKeepingArrival(message).getProperties().toByteArray())
-        .properties();
+    return PropertyEncoder.decode(convertKeepingArrival(message).getProperties());
   }
 
   /**
@@ -99,7 +109,7 @@ public final class BasicFormat {
     return message.toBuilder()
         .clearFormat()
         .setRoutingKey(routingKey(message))
-        .setProperties(UnsafeByteOperations.unsafeWrap(ContentHeader.encode(properties)))
+        .setProperties(PropertyEncoder.encode(properties))
         .setBody(octets == null ? source.body() : octets)
         .build();
   }

@@ -50,10 +50,7 @@ public final class DeathHeaders implements DeadLetterFormat {
             ? BasicFormat.convertKeepingArrival(dead)
             : AddedAnnotations.merge(dead);
     BasicProperties properties = BasicFormat.propertiesWithoutArrival(message);
-    Map<String, @Nullable Object> headers = new LinkedHashMap<>();
-    if (properties.headers() != null) {
-      headers.putAll(properties.headers());
-    }
+    Map<String, @Nullable Object> headers = PropertyEncoder.copyHeaders(properties);
     if (message.getHasPublishedDeaths() || !(headers.get(DEATHS) instanceof List)) {
       headers.keySet().removeIf(BasicFormat::isDeathHeader);
     }
@@ -70,7 +67,8 @@ public final class DeathHeaders implements DeadLetterFormat {
     ByteString encoded =
         message.getFormat() == Message.Format.AMQP_1_0
             ? Amqp10Format.deadLetter(message, headers)
-            : PropertyEncoder.encodeWithoutExpiration(properties, headers);
+            : PropertyEncoder.encode(
+                PropertyEncoder.toBuilder(properties).headers(headers).expiration(null).build());
     String newKey = death.routingKey();
     Message.Builder changed =
         message.toBuilder()
@@ -221,6 +219,6 @@ public final class DeathHeaders implements DeadLetterFormat {
 
   @Override
   public Message withoutTransit(Message numbered) {
-    return PublishHeaders.withTransit(BasicFormat.convert(numbered), null);
+    return PublishHeaders.withTransit(numbered, null);
   }
 }

@@ -3,7 +3,6 @@ package io.quorate.frontend.message;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.amqp.protocol.BasicProperties;
-import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.frontend.message.Addresses.Destination;
 import io.quorate.frontend.wire.ByteArrayWriter;
 import io.quorate.frontend.wire.OctetText;
@@ -405,10 +404,7 @@ public final class MqttFormat {
             .correlationId(correlationId)
             .expiration(expiry < 0 ? null : Long.toString(expiry * 1_000))
             .build();
-    return message.toBuilder()
-        .clearFormat()
-        .setProperties(UnsafeByteOperations.unsafeWrap(ContentHeader.encode(basic)))
-        .build();
+    return message.toBuilder().clearFormat().setProperties(PropertyEncoder.encode(basic)).build();
   }
 
   /** The headers of a stored message of MQTT. */

@@ -72,76 +72,42 @@ public final class PropertyEncoder {
 
   /** Adds headers, or replaces those of the same names. */
   public static ByteString withAddedHeaders(ByteString encoded, Map<String, Object> added) {
-    BasicProperties properties = ContentHeader.of(0, encoded.toByteArray()).properties();
-    Map<String, @Nullable Object> before = properties.headers();
-    Map<String, @Nullable Object> headers =
-        before == null ? new LinkedHashMap<>() : new LinkedHashMap<>(before);
+    BasicProperties properties = decode(encoded);
+    Map<String, @Nullable Object> headers = copyHeaders(properties);
     headers.putAll(added);
-    return encode(properties, headers, properties.replyTo());
+    return encode(toBuilder(properties).headers(headers).build());
   }
 
-  /** The same properties with other headers; without a table if there are none. */
-  public static BasicProperties withHeaders(
-      BasicProperties properties, Map<String, @Nullable Object> headers) {
-    return copy(
-        properties,
-        headers.isEmpty() ? null : headers,
-        properties.replyTo(),
-        properties.expiration(),
-        properties.timestamp());
+  static BasicProperties decode(ByteString encoded) {
+    return ContentHeader.of(0, encoded.toByteArray()).properties();
   }
 
-  /** Encodes properties with other headers and another {@code reply-to}. */
-  static ByteString encode(
-      BasicProperties properties,
-      @Nullable Map<String, @Nullable Object> headers,
-      @Nullable String replyTo) {
-    return encode(properties, headers, replyTo, properties.expiration());
+  public static ByteString encode(BasicProperties properties) {
+    return UnsafeByteOperations.unsafeWrap(ContentHeader.encode(properties));
   }
 
-  /** Encodes properties with other headers and without {@code expiration}. */
-  static ByteString encodeWithoutExpiration(
-      BasicProperties properties, Map<String, @Nullable Object> headers) {
-    return encode(properties, headers, properties.replyTo(), null);
+  /** Returns the headers in a map that may be changed, which is empty if there is no table. */
+  static Map<String, @Nullable Object> copyHeaders(BasicProperties properties) {
+    return properties.headers() == null
+        ? new LinkedHashMap<>()
+        : new LinkedHashMap<>(properties.headers());
   }
 
-  static ByteString encodeWithTimestamp(
-      BasicProperties properties, Map<String, @Nullable Object> headers, long seconds) {
-    return UnsafeByteOperations.unsafeWrap(
-        ContentHeader.encode(
-            copy(properties, headers, properties.replyTo(), properties.expiration(), seconds)));
-  }
-
-  private static ByteString encode(
-      BasicProperties properties,
-      @Nullable Map<String, @Nullable Object> headers,
-      @Nullable String replyTo,
-      @Nullable String expiration) {
-    return UnsafeByteOperations.unsafeWrap(
-        ContentHeader.encode(
-            copy(properties, headers, replyTo, expiration, properties.timestamp())));
-  }
-
-  private static BasicProperties copy(
-      BasicProperties properties,
-      @Nullable Map<String, @Nullable Object> headers,
-      @Nullable String replyTo,
-      @Nullable String expiration,
-      @Nullable Long timestamp) {
-    return new BasicProperties(
-        properties.contentType(),
-        properties.contentEncoding(),
-        headers,
-        properties.deliveryMode(),
-        properties.priority(),
-        properties.correlationId(),
-        replyTo,
-        expiration,
-        properties.messageId(),
-        timestamp,
-        properties.type(),
-        properties.userId(),
-        properties.appId(),
-        properties.clusterId());
+  public static BasicProperties.Builder toBuilder(BasicProperties properties) {
+    return BasicProperties.builder()
+        .contentType(properties.contentType())
+        .contentEncoding(properties.contentEncoding())
+        .headers(properties.headers())
+        .deliveryMode(properties.deliveryMode())
+        .priority(properties.priority())
+        .correlationId(properties.correlationId())
+        .replyTo(properties.replyTo())
+        .expiration(properties.expiration())
+        .messageId(properties.messageId())
+        .timestamp(properties.timestamp())
+        .type(properties.type())
+        .userId(properties.userId())
+        .appId(properties.appId())
+        .clusterId(properties.clusterId());
   }
 }

@@ -2,9 +2,6 @@ package io.quorate.frontend.message;
 
 import static io.quorate.raftqueue.api.catalog.FieldValues.isInteger;
 
-import com.google.protobuf.UnsafeByteOperations;
-import io.quorate.amqp.protocol.BasicProperties;
-import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.catalog.DelayHeader;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
@@ -13,7 +10,6 @@ import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.api.stream.StreamFilter;
 import java.math.BigInteger;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -188,20 +184,7 @@ public final class PublishHeaders {
 
   /** Sets the header {@link #TRANSIT} of a message, or removes it for null. */
   public static Message withTransit(Message message, @Nullable Object number) {
-    BasicProperties properties = BasicFormat.properties(message);
-    Map<String, @Nullable Object> headers = new LinkedHashMap<>();
-    if (properties.headers() != null) {
-      headers.putAll(properties.headers());
-    }
-    if (number == null) {
-      headers.remove(TRANSIT);
-    } else {
-      headers.put(TRANSIT, number);
-    }
-    return message.toBuilder()
-        .setProperties(
-            UnsafeByteOperations.unsafeWrap(
-                ContentHeader.encode(PropertyEncoder.withHeaders(properties, headers))))
-        .build();
+    return BasicFormat.withHeaders(
+        message, headers -> headers.compute(TRANSIT, (name, old) -> number));
   }
 }

@@ -186,8 +186,9 @@ public final class PublishedMessage implements Publication {
     } else if (directReplyTo == null) {
       return UnsafeByteOperations.unsafeWrap(header.encodedProperties());
     }
+    String replyTo = directReplyTo == null ? properties.replyTo() : directReplyTo;
     return PropertyEncoder.encode(
-        properties, headers, directReplyTo == null ? properties.replyTo() : directReplyTo);
+        PropertyEncoder.toBuilder(properties).headers(headers).replyTo(replyTo).build());
   }
 
   // ---- routing

@@ -84,7 +84,7 @@ public final class StreamEntries {
     headers.put(RAW_RECORDS, records);
     return Message.newBuilder()
         .setRoutingKey(stream)
-        .setProperties(PropertyEncoder.encode(BasicProperties.EMPTY, headers, null))
+        .setProperties(PropertyEncoder.encode(BasicProperties.builder().headers(headers).build()))
         .setBody(octets)
         .build();
   }

@@ -188,7 +188,7 @@ public final class RemoteDestination extends RemoteEnd implements Destination {
       return message;
     }
     var number = new PublishOptions.Number(producer, 0, published + 1, published + 1);
-    return Parcel.withHeaders(
+    return BasicFormat.withHeaders(
         message, all -> all.put(PublishHeaders.TRANSIT, PublishHeaders.transitHeader(number)));
   }
 

@@ -15,7 +15,6 @@ import io.quorate.raftqueue.api.catalog.TransitQueue;
 import io.quorate.raftqueue.api.message.PeekOptions;
 import io.quorate.raftqueue.api.message.PeekResult;
 import io.quorate.raftqueue.api.stats.QueueStats;
-import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -93,7 +92,7 @@ final class TransitDestination implements Destination {
     }
     Object header = PublishHeaders.transitHeader(numbering.next());
     Message numbered =
-        Parcel.withHeaders(
+        BasicFormat.withHeaders(
             parcel.message(), headers -> headers.put(PublishHeaders.TRANSIT, header));
     return commits().add(parcel, intake.toTransit(numbered, transit));
   }
@@ -125,14 +124,12 @@ final class TransitDestination implements Destination {
 
   private void onOldest(long settled, PeekResult page) {
     long before = numbering.room();
-    Map<String, ?> headers =
+    Object header =
         page.messages().isEmpty()
             ? null
-            : BasicFormat.properties(page.messages().get(0).getDelivery().getMessage()).headers();
-    numbering.onOldest(
-        settled,
-        page.messages().isEmpty(),
-        headers == null ? null : PublishHeaders.readTransit(headers.get(PublishHeaders.TRANSIT)));
+            : BasicFormat.header(
+                page.messages().get(0).getDelivery().getMessage(), PublishHeaders.TRANSIT);
+    numbering.onOldest(settled, page.messages().isEmpty(), PublishHeaders.readTransit(header));
     if (numbering.room() > before) {
       pollMicros = MIN_POLL_MICROS;
       Objects.requireNonNull(listener).onRoom();

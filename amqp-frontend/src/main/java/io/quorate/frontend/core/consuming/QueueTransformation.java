@@ -95,8 +95,7 @@ public final class QueueTransformation {
 
   /** The steps neither see nor change the number. */
   private Message applyInTransit(String steps, Message numbered) {
-    Map<String, @Nullable Object> headers = BasicFormat.properties(numbered).headers();
-    Object header = headers == null ? null : headers.get(PublishHeaders.TRANSIT);
+    Object header = BasicFormat.header(numbered, PublishHeaders.TRANSIT);
     PublishOptions.Number number = PublishHeaders.readTransit(header);
     return number == null || !number.producer().startsWith(TransitQueue.UNTRANSFORMED)
         ? numbered

@@ -1,9 +1,8 @@
 package io.quorate.frontend.core.events;
 
-import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.amqp.protocol.BasicProperties;
-import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.amqp.protocol.FieldWriter;
+import io.quorate.frontend.message.PropertyEncoder;
 import io.quorate.frontend.wire.ByteArrayWriter;
 import io.quorate.frontend.wire.OctetText;
 import io.quorate.message.v1.Message;
@@ -137,17 +136,12 @@ public final class BrokerEvent {
       omitted.add(largest);
       headers.put(OMITTED, omitted);
     }
-    byte[] encoded =
-        ContentHeader.encode(
-            BasicProperties.builder()
-                .headers(headers)
-                .deliveryMode(2)
-                .timestamp(nowMs / 1_000)
-                .build());
+    BasicProperties properties =
+        BasicProperties.builder().headers(headers).deliveryMode(2).timestamp(nowMs / 1_000).build();
     return Message.newBuilder()
         .setExchange(BrokerObserver.EXCHANGE)
         .setRoutingKey(key)
-        .setProperties(UnsafeByteOperations.unsafeWrap(encoded))
+        .setProperties(PropertyEncoder.encode(properties))
         .build();
   }
 

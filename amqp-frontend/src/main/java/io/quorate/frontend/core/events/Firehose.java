@@ -1,12 +1,11 @@
 package io.quorate.frontend.core.events;
 
-import com.google.protobuf.UnsafeByteOperations;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.quorate.amqp.protocol.BasicProperties;
-import io.quorate.amqp.protocol.ContentHeader;
 import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.frontend.core.routing.Purpose;
 import io.quorate.frontend.message.BasicFormat;
+import io.quorate.frontend.message.PropertyEncoder;
 import io.quorate.frontend.message.PropertyNames;
 import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.frontend.wire.OctetText;
@@ -102,8 +101,7 @@ public final class Firehose implements AutoCloseable {
               .setExchange(VhostDefinition.TRACE_EXCHANGE)
               .setRoutingKey(OctetText.truncate(key, MAX_KEY_BYTES))
               .setProperties(
-                  UnsafeByteOperations.unsafeWrap(
-                      ContentHeader.encode(BasicProperties.builder().headers(headers).build())))
+                  PropertyEncoder.encode(BasicProperties.builder().headers(headers).build()))
               .setBody(basic.getBody())
               .build();
       // The original's headers are two tables deeper here, which can be too deep for a reader.
