@@ -10,6 +10,7 @@ import com.rabbitmq.client.MessageProperties;
 import io.quorate.frontend.server.SharedBroker;
 import io.quorate.frontend.server.TestBroker;
 import io.quorate.message.v1.PeekedMessage;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
@@ -326,8 +327,8 @@ class MqttProtocolTest {
 
       for (CatalogChange damage :
           List.of(
-              new CatalogChange.UnbindExchange("/", own, "amq.topic", "", Map.of()),
-              new CatalogChange.UnbindQueue("/", own, own, "", Map.of()),
+              new BindingDefinition("/", own, false, "amq.topic", "", Map.of()).toUnbind(),
+              new BindingDefinition("/", own, true, own, "", Map.of()).toUnbind(),
               new CatalogChange.DeleteExchange("/", own, false))) {
         alone.queues().changeCatalog(damage).join();
         publisher.publish(3, "live", 1, "again");
@@ -355,8 +356,8 @@ class MqttProtocolTest {
       for (int delaySeconds : new int[] {0, 100}) {
         for (CatalogChange damage :
             List.of(
-                new CatalogChange.UnbindExchange("/", own, "amq.topic", "", Map.of()),
-                new CatalogChange.UnbindQueue("/", own, own, "", Map.of()),
+                new BindingDefinition("/", own, false, "amq.topic", "", Map.of()).toUnbind(),
+                new BindingDefinition("/", own, true, own, "", Map.of()).toUnbind(),
                 new CatalogChange.DeleteExchange("/", own, false))) {
           String id = "client" + ++clients;
           try (RawMqttClient client = new RawMqttClient(alone.port(), true)) {

@@ -229,8 +229,8 @@ public final class Definitions {
 
   private static boolean bindsExclusiveQueue(Catalog catalog, CatalogChange change) {
     QueueDefinition queue =
-        change instanceof CatalogChange.BindQueue bind
-            ? catalog.queue(bind.vhost(), bind.queue())
+        change instanceof CatalogChange.Bind bind && bind.binding().toQueue()
+            ? catalog.queue(bind.binding().vhost(), bind.binding().destination())
             : null;
     return queue != null && ExclusiveAccess.isLocked(queue, null);
   }

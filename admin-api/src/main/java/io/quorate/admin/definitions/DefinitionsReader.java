@@ -12,6 +12,7 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.access.QueueDeclarations;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.raftqueue.api.admin.Bridges;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.InternalQueues;
@@ -470,8 +471,6 @@ final class DefinitionsReader {
         Definition.Kind.BINDINGS,
         "binding of %s '%s' to exchange '%s' in vhost '%s'"
             .formatted(toQueue ? "queue" : "exchange", destination, source, in),
-        toQueue
-            ? new CatalogChange.BindQueue(in, source, destination, key, arguments)
-            : new CatalogChange.BindExchange(in, source, destination, key, arguments));
+        new BindingDefinition(in, source, toQueue, destination, key, arguments).toBind());
   }
 }

@@ -1,7 +1,7 @@
 package io.quorate.benchmarks;
 
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
-import io.quorate.raftqueue.api.catalog.CatalogChange.BindQueue;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareQueue;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.catalog.LocalCatalog;
@@ -51,8 +51,12 @@ public class RoutingBenchmark {
     for (int i = 0; i < bindings; i++) {
       String key = "region" + i % 100 + ".device" + i / 100 + ".";
       String end = i % 8 == 0 ? "*" : i % 8 == 1 ? "#" : "temperature";
-      apply(new BindQueue("/", "amq.topic", "q" + i % QUEUES, key + end, Map.of()));
-      apply(new BindQueue("/", "amq.direct", "q" + i % QUEUES, key + end, Map.of()));
+      apply(
+          new BindingDefinition("/", "amq.topic", true, "q" + i % QUEUES, key + end, Map.of())
+              .toBind());
+      apply(
+          new BindingDefinition("/", "amq.direct", true, "q" + i % QUEUES, key + end, Map.of())
+              .toBind());
     }
     for (int i = 0; i < KEYS; i++) {
       int binding = random.nextInt(bindings);

@@ -126,10 +126,8 @@ final class Level1Rules {
           || acceptsArguments(queue.name(), queue.durable() && !queue.exclusive(), c.arguments());
     } else if (change instanceof CatalogChange.DeclareExchange c) {
       return acceptsExchange(c.exchange());
-    } else if (change instanceof CatalogChange.BindQueue c) {
-      return isShort(c.routingKey());
-    } else if (change instanceof CatalogChange.BindExchange c) {
-      return isShort(c.routingKey());
+    } else if (change instanceof CatalogChange.Bind c) {
+      return isShort(c.binding().routingKey());
     } else if (change instanceof CatalogChange.PutPolicy c) {
       return acceptsPolicy(c.policy());
     } else if (change instanceof CatalogChange.PutVhost c) {

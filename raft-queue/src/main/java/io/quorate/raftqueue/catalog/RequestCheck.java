@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.catalog;
 
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
@@ -45,8 +46,8 @@ public final class RequestCheck {
     Refused refused =
         change instanceof CatalogChange.DeclareQueue declare
             ? QueueArguments.checkTransformation(declare, transformationProblem)
-            : change instanceof CatalogChange.BindExchange bind
-                ? checkForward(bind)
+            : change instanceof CatalogChange.Bind bind
+                ? checkForward(bind.binding())
                 : change instanceof CatalogChange.PutPolicy put
                     ? checkPolicy(put.policy(), transformationProblem)
                     : change instanceof CatalogChange.PutUser put
@@ -59,8 +60,8 @@ public final class RequestCheck {
     }
   }
 
-  private static @Nullable Refused checkForward(CatalogChange.BindExchange binding) {
-    if (!binding.arguments().containsKey(Forward.TEMPLATE)) {
+  private static @Nullable Refused checkForward(BindingDefinition binding) {
+    if (binding.toQueue() || !binding.arguments().containsKey(Forward.TEMPLATE)) {
       return null;
     }
     String problem = Forward.problem(binding.arguments().get(Forward.TEMPLATE));

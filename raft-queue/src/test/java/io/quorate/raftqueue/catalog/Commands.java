@@ -1,9 +1,8 @@
 package io.quorate.raftqueue.catalog;
 
 import com.google.protobuf.ByteString;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
-import io.quorate.raftqueue.api.catalog.CatalogChange.BindExchange;
-import io.quorate.raftqueue.api.catalog.CatalogChange.BindQueue;
 import io.quorate.raftqueue.api.catalog.CatalogChange.ConnectionClosed;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareExchange;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareQueue;
@@ -16,8 +15,6 @@ import io.quorate.raftqueue.api.catalog.CatalogChange.NodeStarted;
 import io.quorate.raftqueue.api.catalog.CatalogChange.PutQueueArguments;
 import io.quorate.raftqueue.api.catalog.CatalogChange.PutUser;
 import io.quorate.raftqueue.api.catalog.CatalogChange.PutVhost;
-import io.quorate.raftqueue.api.catalog.CatalogChange.UnbindExchange;
-import io.quorate.raftqueue.api.catalog.CatalogChange.UnbindQueue;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
@@ -93,10 +90,10 @@ final class Commands {
         Tuple.of(1, Arbitraries.longs().between(1, 12).map(DeleteReplacedQueue::new)),
         Tuple.of(2, Arbitraries.longs().between(1, 6).map(CatalogChange.LeaveRemnant::new)),
         Tuple.of(1, Arbitraries.longs().between(1, 6).map(CatalogChange.DeleteRemnant::new)),
-        Tuple.of(8, bindings(QUEUE, BindQueue::new)),
-        Tuple.of(2, bindings(QUEUE, UnbindQueue::new)),
-        Tuple.of(5, bindings(EXCHANGE, BindExchange::new)),
-        Tuple.of(2, bindings(EXCHANGE, UnbindExchange::new)),
+        Tuple.of(8, bindings(QUEUE, true).map(BindingDefinition::toBind)),
+        Tuple.of(2, bindings(QUEUE, true).map(BindingDefinition::toUnbind)),
+        Tuple.of(5, bindings(EXCHANGE, false).map(BindingDefinition::toBind)),
+        Tuple.of(2, bindings(EXCHANGE, false).map(BindingDefinition::toUnbind)),
         Tuple.of(2, vhosts()),
         Tuple.of(1, Arbitraries.of("v", "/", "").map(DeleteVhost::new)),
         Tuple.of(1, Arbitraries.of("c1", "c2").map(ConnectionClosed::new)),
@@ -147,14 +144,12 @@ final class Commands {
         .as(DeclareQueue::new);
   }
 
-  private interface BindingCommand {
-    CatalogChange of(
-        String vhost, String source, String destination, String key, Map<String, Object> arguments);
-  }
-
-  private static Arbitrary<CatalogChange> bindings(
-      Arbitrary<String> destinations, BindingCommand command) {
-    return Combinators.combine(VHOST, EXCHANGE, destinations, KEY, TABLE).as(command::of);
+  private static Arbitrary<BindingDefinition> bindings(
+      Arbitrary<String> destinations, boolean toQueue) {
+    return Combinators.combine(VHOST, EXCHANGE, destinations, KEY, TABLE)
+        .as(
+            (vhost, source, destination, key, arguments) ->
+                new BindingDefinition(vhost, source, toQueue, destination, key, arguments));
   }
 
   private static Arbitrary<CatalogChange> vhosts() {

@@ -2,8 +2,8 @@ package io.quorate.raftqueue.catalog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
-import io.quorate.raftqueue.api.catalog.CatalogChange.BindQueue;
 import io.quorate.raftqueue.api.catalog.CatalogChange.ConnectionClosed;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareQueue;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeleteQueue;
@@ -36,9 +36,10 @@ class LargeCatalogTest {
       String owner = "c" + i / 2;
       apply(
           new DeclareQueue("/", name, false, true, false, owner, QueueRef.localShard(1), Map.of()));
-      apply(new BindQueue("/", "amq.fanout", name, "", Map.of()));
-      apply(new BindQueue("/", "amq.direct", name, "same", Map.of()));
-      apply(new BindQueue("/", "amq.topic", name, "t." + i + ".*", Map.of()));
+      apply(new BindingDefinition("/", "amq.fanout", true, name, "", Map.of()).toBind());
+      apply(new BindingDefinition("/", "amq.direct", true, name, "same", Map.of()).toBind());
+      apply(
+          new BindingDefinition("/", "amq.topic", true, name, "t." + i + ".*", Map.of()).toBind());
     }
     assertThat(routed("", "q77")).isEqualTo(1);
     assertThat(routed("amq.fanout", "")).isEqualTo(QUEUES);

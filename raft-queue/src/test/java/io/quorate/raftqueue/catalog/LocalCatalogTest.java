@@ -3,10 +3,9 @@ package io.quorate.raftqueue.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
-import io.quorate.raftqueue.api.catalog.CatalogChange.BindExchange;
-import io.quorate.raftqueue.api.catalog.CatalogChange.BindQueue;
 import io.quorate.raftqueue.api.catalog.CatalogChange.ConnectionClosed;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareExchange;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareQueue;
@@ -17,7 +16,6 @@ import io.quorate.raftqueue.api.catalog.CatalogChange.DeleteUser;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeleteVhost;
 import io.quorate.raftqueue.api.catalog.CatalogChange.NodeStarted;
 import io.quorate.raftqueue.api.catalog.CatalogChange.PutUser;
-import io.quorate.raftqueue.api.catalog.CatalogChange.UnbindQueue;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
@@ -55,8 +53,8 @@ class LocalCatalogTest {
   @Test
   void changesAreCheckedInTheirOrderOnACopy() {
     apply(queue("/", "old", Map.of()));
-    CatalogChange.BindQueue bind =
-        new CatalogChange.BindQueue("/", "amq.topic", "new", "k", Map.of());
+    CatalogChange bind =
+        new BindingDefinition("/", "amq.topic", true, "new", "k", Map.of()).toBind();
     List<Catalog.Effect> effects =
         catalog.check(
             List.of(
@@ -159,8 +157,11 @@ class LocalCatalogTest {
     }
     for (int i = 9; i > 0; i--) {
       apply(queue("q" + i, null, 0));
-      apply(new BindQueue("/", "x-consistent-hash", "q" + i, "" + i, Map.of()));
-      apply(new BindQueue("/", "x-modulus-hash", "q" + i, "k" + i, Map.of()));
+      apply(
+          new BindingDefinition("/", "x-consistent-hash", true, "q" + i, "" + i, Map.of())
+              .toBind());
+      apply(
+          new BindingDefinition("/", "x-modulus-hash", true, "q" + i, "k" + i, Map.of()).toBind());
     }
     byte[] snapshot = CatalogModelTest.written(catalog.capture());
     LocalCatalog restored = new LocalCatalog(queue -> {});
@@ -187,9 +188,9 @@ class LocalCatalogTest {
   void autoDeleteExchangesAreDeletedWithTheirLastBindingAlongTheChain() {
     apply(exchange("a", true), exchange("b", true), exchange("c", false), queue("q", null, 0));
     apply(
-        new BindExchange("/", "a", "b", "", Map.of()),
-        new BindQueue("/", "b", "q", "", Map.of()),
-        new BindQueue("/", "c", "q", "", Map.of()));
+        new BindingDefinition("/", "a", false, "b", "", Map.of()).toBind(),
+        new BindingDefinition("/", "b", true, "q", "", Map.of()).toBind(),
+        new BindingDefinition("/", "c", true, "q", "", Map.of()).toBind());
     apply(new DeleteQueue(1));
     assertThat(catalog.exchange("/", "a")).isNull();
     assertThat(catalog.exchange("/", "b")).isNull();
@@ -252,7 +253,9 @@ class LocalCatalogTest {
 
   @Test
   void aDamagedSnapshotIsNotRestored() {
-    apply(queue("a", null, 0), new BindQueue("/", "amq.fanout", "a", "", Map.of()));
+    apply(
+        queue("a", null, 0),
+        new BindingDefinition("/", "amq.fanout", true, "a", "", Map.of()).toBind());
     byte[] whole = CatalogModelTest.written(catalog.capture());
     for (int length = 0; length < whole.length; length++) {
       byte[] cut = Arrays.copyOf(whole, length);
@@ -277,24 +280,26 @@ class LocalCatalogTest {
   @Test
   void readersSeeAllOfAnEntryOrNothing() {
     apply(exchange("left", false), exchange("right", false), exchange("both", false));
-    apply(queue("q", null, 0), new BindQueue("/", "left", "q", "k", Map.of()));
     apply(
-        new BindExchange("/", "both", "left", "k", Map.of()),
-        new BindExchange("/", "both", "right", "k", Map.of()));
+        queue("q", null, 0), new BindingDefinition("/", "left", true, "q", "k", Map.of()).toBind());
+    apply(
+        new BindingDefinition("/", "both", false, "left", "k", Map.of()).toBind(),
+        new BindingDefinition("/", "both", false, "right", "k", Map.of()).toBind());
     AtomicBoolean stop = new AtomicBoolean();
     List<CompletableFuture<Long>> readers =
         Stream.generate(() -> CompletableFuture.supplyAsync(() -> readUntil(stop)))
             .limit(2)
             .toList();
     // Makes the entry longer, so that readers run concurrently.
-    CatalogChange nothing = new UnbindQueue("/", "left", "none", "", Map.of());
+    CatalogChange nothing =
+        new BindingDefinition("/", "left", true, "none", "", Map.of()).toUnbind();
     List<CatalogChange> pause = Collections.nCopies(500, nothing);
     for (int i = 0; i < 2_000; i++) {
       String from = i % 2 == 0 ? "left" : "right";
       String to = i % 2 == 0 ? "right" : "left";
       List<CatalogChange> entry = new ArrayList<>(pause);
-      entry.add(0, new UnbindQueue("/", from, "q", "k", Map.of()));
-      entry.add(new BindQueue("/", to, "q", "k", Map.of()));
+      entry.add(0, new BindingDefinition("/", from, true, "q", "k", Map.of()).toUnbind());
+      entry.add(new BindingDefinition("/", to, true, "q", "k", Map.of()).toBind());
       apply(entry.toArray(CatalogChange[]::new));
     }
     stop.set(true);
@@ -324,9 +329,9 @@ class LocalCatalogTest {
   @Test
   void anExchangeStaysWhenALostQueueIsReplaced() {
     apply(exchange("x", true), queue("q", null, NODE_1));
-    apply(new BindQueue("/", "x", "q", "k", Map.of()));
+    apply(new BindingDefinition("/", "x", true, "q", "k", Map.of()).toBind());
     apply(exchange("x", true), new DeleteReplacedQueue(1), queue("q", null, NODE_2));
-    apply(new BindQueue("/", "x", "q", "k", Map.of()));
+    apply(new BindingDefinition("/", "x", true, "q", "k", Map.of()).toBind());
     assertThat(catalog.route("/", "x", "k", Map::of)).containsExactly(new QueueRef(2, NODE_2));
 
     apply(new DeleteQueue(2));

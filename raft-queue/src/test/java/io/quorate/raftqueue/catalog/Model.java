@@ -1,8 +1,7 @@
 package io.quorate.raftqueue.catalog;
 
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
-import io.quorate.raftqueue.api.catalog.CatalogChange.BindExchange;
-import io.quorate.raftqueue.api.catalog.CatalogChange.BindQueue;
 import io.quorate.raftqueue.api.catalog.CatalogChange.ConnectionClosed;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareExchange;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareQueue;
@@ -15,8 +14,6 @@ import io.quorate.raftqueue.api.catalog.CatalogChange.NodeStarted;
 import io.quorate.raftqueue.api.catalog.CatalogChange.PutQueueArguments;
 import io.quorate.raftqueue.api.catalog.CatalogChange.PutUser;
 import io.quorate.raftqueue.api.catalog.CatalogChange.PutVhost;
-import io.quorate.raftqueue.api.catalog.CatalogChange.UnbindExchange;
-import io.quorate.raftqueue.api.catalog.CatalogChange.UnbindQueue;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
@@ -92,16 +89,10 @@ final class Model {
       return "done";
     } else if (change instanceof DeleteReplacedQueue c) {
       return deleteLost(c.id());
-    } else if (change instanceof BindQueue c) {
-      return bind(edge(c.vhost(), c.exchange(), true, c.queue(), c.routingKey(), c.arguments()));
-    } else if (change instanceof UnbindQueue c) {
-      return unbind(edge(c.vhost(), c.exchange(), true, c.queue(), c.routingKey(), c.arguments()));
-    } else if (change instanceof BindExchange c) {
-      return bind(
-          edge(c.vhost(), c.source(), false, c.destination(), c.routingKey(), c.arguments()));
-    } else if (change instanceof UnbindExchange c) {
-      return unbind(
-          edge(c.vhost(), c.source(), false, c.destination(), c.routingKey(), c.arguments()));
+    } else if (change instanceof CatalogChange.Bind c) {
+      return bind(edge(c.binding()));
+    } else if (change instanceof CatalogChange.Unbind c) {
+      return unbind(edge(c.binding()));
     } else if (change instanceof PutVhost c) {
       return put(c.vhost());
     } else if (change instanceof DeleteVhost c) {
@@ -411,16 +402,16 @@ final class Model {
     };
   }
 
-  private static Edge edge(
-      String vhost,
-      String source,
-      boolean toQueue,
-      String to,
-      String key,
-      Map<String, Object> arguments) {
+  private static Edge edge(BindingDefinition binding) {
     Map<String, Object> normal = new HashMap<>();
-    arguments.forEach((name, value) -> normal.put(name, integer(value)));
-    return new Edge(vhost, source, toQueue, to, key, normal);
+    binding.arguments().forEach((name, value) -> normal.put(name, integer(value)));
+    return new Edge(
+        binding.vhost(),
+        binding.source(),
+        binding.toQueue(),
+        binding.destination(),
+        binding.routingKey(),
+        normal);
   }
 
   private static Object integer(Object value) {

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogChange.CancelMove;
 import io.quorate.raftqueue.api.catalog.CatalogChange.CommitMove;
@@ -186,7 +187,7 @@ class MoveTableTest {
     List<String> exchanges = List.of("", "amq.direct", "amq.fanout", "amq.topic", "amq.headers");
     exchanges
         .subList(1, 5)
-        .forEach(one -> apply(new CatalogChange.BindQueue("/", one, "q", "q", Map.of())));
+        .forEach(one -> apply(new BindingDefinition("/", one, true, "q", "q", Map.of()).toBind()));
     exchanges.forEach(
         one ->
             assertThat(catalog.route("/", one, "q", Map::of)).containsExactly(new QueueRef(1, 0)));

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.catalog;
 
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
@@ -130,8 +131,8 @@ final class RandomChanges {
     Map<String, Object> arguments = new TreeMap<>();
     sometimes(arguments, "x-match", List.of("all", "any", "all-with-x", "any-with-x", "none", 1));
     return random.nextBoolean()
-        ? new CatalogChange.BindQueue("/", name("e"), name("q"), key, arguments)
-        : new CatalogChange.BindExchange("/", name("e"), "amq.topic", key, arguments);
+        ? new BindingDefinition("/", name("e"), true, name("q"), key, arguments).toBind()
+        : new BindingDefinition("/", name("e"), false, "amq.topic", key, arguments).toBind();
   }
 
   private CatalogChange policy() {

@@ -8,17 +8,14 @@ import static io.quorate.raftqueue.api.failure.RefusedException.Reason.RESOURCE_
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
-import io.quorate.raftqueue.api.catalog.CatalogChange.BindExchange;
-import io.quorate.raftqueue.api.catalog.CatalogChange.BindQueue;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareExchange;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareQueue;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeleteExchange;
 import io.quorate.raftqueue.api.catalog.CatalogChange.PutPolicy;
 import io.quorate.raftqueue.api.catalog.CatalogChange.PutUser;
 import io.quorate.raftqueue.api.catalog.CatalogChange.PutVhost;
-import io.quorate.raftqueue.api.catalog.CatalogChange.UnbindExchange;
-import io.quorate.raftqueue.api.catalog.CatalogChange.UnbindQueue;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
@@ -293,14 +290,14 @@ class RefusalTextTest {
             + " is the value 'a' of type 'longstr'");
     done(exchange("target", "fanout", true, Map.of()));
     refused(
-        new BindExchange("/", "hash", "target", "some", Map.of()),
+        new BindingDefinition("/", "hash", false, "target", "some", Map.of()).toBind(),
         PRECONDITION_FAILED,
         "The binding key must be an integer: 'some'");
     refused(
-        new BindExchange("/", "hash", "target", "0", Map.of()),
+        new BindingDefinition("/", "hash", false, "target", "0", Map.of()).toBind(),
         PRECONDITION_FAILED,
         "The binding key must be greater than 0");
-    done(new BindExchange("/", "hash", "target", "1", Map.of()));
+    done(new BindingDefinition("/", "hash", false, "target", "1", Map.of()).toBind());
   }
 
   @Test
@@ -328,49 +325,56 @@ class RefusalTextTest {
     String text = "operation not permitted on the default exchange";
     refused(exchange("", "direct", true, Map.of()), ACCESS_REFUSED, text);
     refused(new DeleteExchange("/", "", false), ACCESS_REFUSED, text);
-    refused(new BindQueue("/", "", "q", "k", Map.of()), ACCESS_REFUSED, text);
-    refused(new UnbindQueue("/", "", "q", "k", Map.of()), ACCESS_REFUSED, text);
-    refused(new BindExchange("/", "", "e", "k", Map.of()), ACCESS_REFUSED, text);
-    refused(new BindExchange("/", "e", "", "k", Map.of()), ACCESS_REFUSED, text);
-    refused(new UnbindExchange("/", "", "e", "k", Map.of()), ACCESS_REFUSED, text);
+    refused(
+        new BindingDefinition("/", "", true, "q", "k", Map.of()).toBind(), ACCESS_REFUSED, text);
+    refused(
+        new BindingDefinition("/", "", true, "q", "k", Map.of()).toUnbind(), ACCESS_REFUSED, text);
+    refused(
+        new BindingDefinition("/", "", false, "e", "k", Map.of()).toBind(), ACCESS_REFUSED, text);
+    refused(
+        new BindingDefinition("/", "e", false, "", "k", Map.of()).toBind(), ACCESS_REFUSED, text);
+    refused(
+        new BindingDefinition("/", "", false, "e", "k", Map.of()).toUnbind(), ACCESS_REFUSED, text);
   }
 
   @Test
   void missingQueuesExchangesAndVhosts() {
     refused(
-        new BindQueue("/", "e", "none", "k", Map.of()), NOT_FOUND, "no queue 'none' in vhost '/'");
+        new BindingDefinition("/", "e", true, "none", "k", Map.of()).toBind(),
+        NOT_FOUND,
+        "no queue 'none' in vhost '/'");
     refused(
-        new BindQueue("/", "none", "q", "k", Map.of()),
+        new BindingDefinition("/", "none", true, "q", "k", Map.of()).toBind(),
         NOT_FOUND,
         "no exchange 'none' in vhost '/'");
     refused(
-        new BindExchange("/", "e", "none", "k", Map.of()),
+        new BindingDefinition("/", "e", false, "none", "k", Map.of()).toBind(),
         NOT_FOUND,
         "no exchange 'none' in vhost '/'");
     refused(new DeleteExchange("none", "e", false), NOT_FOUND, "no vhost 'none'");
-    done(new UnbindQueue("/", "none", "none", "k", Map.of()));
+    done(new BindingDefinition("/", "none", true, "none", "k", Map.of()).toUnbind());
     done(new DeleteExchange("/", "none", true));
   }
 
   @Test
   void exchangesInUse() {
-    done(new BindQueue("/", "e", "q", "k", Map.of()));
+    done(new BindingDefinition("/", "e", true, "q", "k", Map.of()).toBind());
     refused(
         new DeleteExchange("/", "e", true),
         PRECONDITION_FAILED,
         "exchange 'e' in vhost '/' in use");
-    done(new UnbindQueue("/", "e", "q", "k", Map.of()));
+    done(new BindingDefinition("/", "e", true, "q", "k", Map.of()).toUnbind());
     done(new DeleteExchange("/", "e", true));
   }
 
   @Test
   void invalidBindings() {
     refused(
-        new BindQueue("/", "h", "q", "", Map.of("x-match", 1)),
+        new BindingDefinition("/", "h", true, "q", "", Map.of("x-match", 1)).toBind(),
         PRECONDITION_FAILED,
         "invalid x-match: received the value '1' of type 'signedint', expected 'all', 'any',"
             + " 'all-with-x' or 'any-with-x'");
-    done(new BindQueue("/", "e", "q", "", Map.of("x-match", 1)));
+    done(new BindingDefinition("/", "e", true, "q", "", Map.of("x-match", 1)).toBind());
   }
 
   @Test
@@ -380,7 +384,7 @@ class RefusalTextTest {
     refused(queue(LONG, true, false, false, null, Map.of()), PRECONDITION_FAILED, "queue" + text);
     refused(new PutVhost(new VhostDefinition(LONG, Map.of())), PRECONDITION_FAILED, "vhost" + text);
     refused(
-        new BindQueue("/", "e", "q", LONG, Map.of()),
+        new BindingDefinition("/", "e", true, "q", LONG, Map.of()).toBind(),
         PRECONDITION_FAILED,
         "routing key is longer than 255 bytes");
     refused(
@@ -443,7 +447,8 @@ class RefusalTextTest {
   void aFullCatalogTakesNothingNew() {
     LocalCatalog full = new LocalCatalog(queue -> {}, 1);
     DeclareQueue queue = queue("full", true, false, false, null, Map.of());
-    BindQueue bind = new BindQueue("/", "amq.fanout", "full", "", Map.of());
+    CatalogChange bind =
+        new BindingDefinition("/", "amq.fanout", true, "full", "", Map.of()).toBind();
     full.apply(1, List.of(queue, bind));
     List<CatalogChange> accepted = List.of(queue, bind, new DeleteExchange("/", "x", false));
     accepted.forEach(full::propose);
@@ -453,7 +458,7 @@ class RefusalTextTest {
         List.of(
             queue("new", true, false, false, null, Map.of()),
             exchange("new", "direct", true, Map.of()),
-            new BindQueue("/", "amq.fanout", "full", "other", Map.of()))) {
+            new BindingDefinition("/", "amq.fanout", true, "full", "other", Map.of()).toBind())) {
       assertThatThrownBy(() -> full.propose(added))
           .isInstanceOf(RefusedException.class)
           .hasMessageMatching(text);

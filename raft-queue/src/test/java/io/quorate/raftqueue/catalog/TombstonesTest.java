@@ -114,12 +114,14 @@ class TombstonesTest {
             case 4 ->
                 new CatalogChange.ForgetTombstones(List.of(1 + random.nextLong(queue.ref().id())));
             default ->
-                new CatalogChange.BindQueue(
-                    "shop",
-                    random.nextBoolean() ? "amq.direct" : "amq.topic",
-                    name,
-                    "key" + random.nextInt(9),
-                    Map.of());
+                new BindingDefinition(
+                        "shop",
+                        random.nextBoolean() ? "amq.direct" : "amq.topic",
+                        true,
+                        name,
+                        "key" + random.nextInt(9),
+                        Map.of())
+                    .toBind();
           };
       if (change instanceof CatalogChange.ForgetTombstones forget) {
         expected.keySet().removeIf(one -> forget.ids().contains(one.ref().id()));

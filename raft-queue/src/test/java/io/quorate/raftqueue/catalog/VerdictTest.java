@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.log.v1.CatalogProposal;
 import io.quorate.log.v1.StoredVerdict;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
@@ -69,7 +70,7 @@ class VerdictTest {
     LocalCatalog catalog = at(3);
     CatalogProposal bind =
         catalog.propose(
-            new CatalogChange.BindExchange("/", "e", "amq.topic", "no weight", Map.of()));
+            new BindingDefinition("/", "e", false, "amq.topic", "no weight", Map.of()).toBind());
     catalog.apply(
         1,
         List.of(

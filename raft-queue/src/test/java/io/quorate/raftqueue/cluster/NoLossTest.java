@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogResult;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
@@ -288,7 +289,7 @@ class NoLossTest {
       for (String queue : List.of("target", "monitor")) {
         await(
             broker.changeCatalog(
-                new CatalogChange.BindQueue("/", "amq.fanout", queue, "", Map.of())));
+                new BindingDefinition("/", "amq.fanout", true, queue, "", Map.of()).toBind()));
       }
       cluster.stop(3);
       publish(broker, message("", 1), List.of(source), 2_500);

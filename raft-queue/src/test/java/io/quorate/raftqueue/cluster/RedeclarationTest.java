@@ -2,6 +2,7 @@ package io.quorate.raftqueue.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogResult;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
@@ -28,8 +29,8 @@ class RedeclarationTest {
           QUEUE,
           new CatalogChange.DeclareExchange(
               new ExchangeDefinition("/", "e", "topic", true, false, false, Map.of())),
-          new CatalogChange.BindQueue("/", "e", "q", "a.#", Map.of()),
-          new CatalogChange.BindExchange("/", "amq.topic", "e", "#", Map.of()));
+          new BindingDefinition("/", "e", true, "q", "a.#", Map.of()).toBind(),
+          new BindingDefinition("/", "amq.topic", false, "e", "#", Map.of()).toBind());
 
   @TempDir Path directory;
 

@@ -127,7 +127,8 @@ public final class SuperStreams {
       Map<String, Object> order = Map.of(ORDER, (long) i);
       all.add(
           broker.changeCatalog(
-              new CatalogChange.BindQueue(vhost, name, partitions.get(i), keys.get(i), order)));
+              new BindingDefinition(vhost, name, true, partitions.get(i), keys.get(i), order)
+                  .toBind()));
     }
     return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new));
   }

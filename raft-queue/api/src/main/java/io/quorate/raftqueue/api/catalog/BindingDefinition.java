@@ -1,9 +1,5 @@
 package io.quorate.raftqueue.api.catalog;
 
-import io.quorate.raftqueue.api.catalog.CatalogChange.BindExchange;
-import io.quorate.raftqueue.api.catalog.CatalogChange.BindQueue;
-import io.quorate.raftqueue.api.catalog.CatalogChange.UnbindExchange;
-import io.quorate.raftqueue.api.catalog.CatalogChange.UnbindQueue;
 import java.util.Map;
 
 /**
@@ -22,15 +18,11 @@ public record BindingDefinition(
 
   /** Adds it. */
   public CatalogChange toBind() {
-    return toQueue
-        ? new BindQueue(vhost, source, destination, routingKey, arguments)
-        : new BindExchange(vhost, source, destination, routingKey, arguments);
+    return new CatalogChange.Bind(this);
   }
 
   /** Removes it. */
   public CatalogChange toUnbind() {
-    return toQueue
-        ? new UnbindQueue(vhost, source, destination, routingKey, arguments)
-        : new UnbindExchange(vhost, source, destination, routingKey, arguments);
+    return new CatalogChange.Unbind(this);
   }
 }

@@ -85,64 +85,13 @@ public sealed interface CatalogChange {
   record DeleteRemnant(long id) implements CatalogChange {}
 
   /** Adds a binding. */
-  sealed interface Bind extends CatalogChange {
-    BindingDefinition binding();
-  }
-
-  /** Removes a binding. */
-  sealed interface Unbind extends CatalogChange {
-    BindingDefinition binding();
-  }
-
-  /** Binds a queue to an exchange. */
-  record BindQueue(
-      String vhost, String exchange, String queue, String routingKey, Map<String, Object> arguments)
-      implements Bind {
-    @Override
-    public BindingDefinition binding() {
-      return new BindingDefinition(vhost, exchange, true, queue, routingKey, arguments);
-    }
-  }
+  record Bind(BindingDefinition binding) implements CatalogChange {}
 
   /**
    * Removes a binding; one that does not exist is no error. An auto-delete exchange goes with its
    * last binding.
    */
-  record UnbindQueue(
-      String vhost, String exchange, String queue, String routingKey, Map<String, Object> arguments)
-      implements Unbind {
-    @Override
-    public BindingDefinition binding() {
-      return new BindingDefinition(vhost, exchange, true, queue, routingKey, arguments);
-    }
-  }
-
-  /** Binds exchange {@code destination} to exchange {@code source}. */
-  record BindExchange(
-      String vhost,
-      String source,
-      String destination,
-      String routingKey,
-      Map<String, Object> arguments)
-      implements Bind {
-    @Override
-    public BindingDefinition binding() {
-      return new BindingDefinition(vhost, source, false, destination, routingKey, arguments);
-    }
-  }
-
-  record UnbindExchange(
-      String vhost,
-      String source,
-      String destination,
-      String routingKey,
-      Map<String, Object> arguments)
-      implements Unbind {
-    @Override
-    public BindingDefinition binding() {
-      return new BindingDefinition(vhost, source, false, destination, routingKey, arguments);
-    }
-  }
+  record Unbind(BindingDefinition binding) implements CatalogChange {}
 
   /**
    * Creates a virtual host with its predeclared exchanges, or replaces its properties. Refused with
