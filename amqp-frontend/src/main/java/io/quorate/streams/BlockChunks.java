@@ -8,7 +8,7 @@ import io.quorate.frontend.message.StreamEntries;
 import io.quorate.frontend.message.StreamRecords;
 import io.quorate.frontend.wire.ByteArrayWriter;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.stream.StreamBlock;
+import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.streams.protocol.Chunk;
 import io.quorate.streams.protocol.FieldReader;
 import java.util.Objects;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BlockChunks {
 
-  private final StreamBlock block;
+  private final Block block;
   private final QueueTransformation transformation;
   private final CostlyWork work;
 
@@ -38,11 +38,7 @@ final class BlockChunks {
   private int position;
 
   BlockChunks(
-      StreamBlock block,
-      long from,
-      String stream,
-      QueueTransformation transformation,
-      CostlyWork work) {
+      Block block, long from, String stream, QueueTransformation transformation, CostlyWork work) {
     this.work = work;
     this.block = block;
     this.transformation = transformation;
@@ -69,7 +65,7 @@ final class BlockChunks {
     }
   }
 
-  static boolean needsConversion(StreamBlock block, QueueTransformation transformation) {
+  static boolean needsConversion(Block block, QueueTransformation transformation) {
     return block.hasMessages() || transformation.isActive();
   }
 

@@ -7,7 +7,7 @@ import io.quorate.raftqueue.api.admin.ClientConnections.StreamSubscription;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.message.ReaderHalt;
-import io.quorate.raftqueue.api.stream.StreamBlock;
+import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.api.stream.StreamCursor;
 import io.quorate.raftqueue.api.stream.StreamFilter;
 import io.quorate.raftqueue.api.stream.StreamRead;
@@ -45,7 +45,7 @@ final class ChunkSender {
   private final ReaderHalt halt;
   private final QueueTransformation transformation;
   private final CostlyWork work;
-  private final Deque<StreamBlock> blocks = new ArrayDeque<>();
+  private final Deque<Block> blocks = new ArrayDeque<>();
 
   /** Of the block that is being sent. */
   private @Nullable BlockChunks chunks;

@@ -25,7 +25,6 @@ import io.quorate.frontend.server.RawClient;
 import io.quorate.frontend.server.SharedBroker;
 import io.quorate.frontend.server.TestBroker;
 import io.quorate.raftqueue.api.catalog.QueueArgument;
-import io.quorate.raftqueue.catalog.QueueArguments;
 import io.quorate.raftqueue.catalog.routing.ExchangeType;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -35,6 +34,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -58,7 +58,8 @@ class CompatibilityTest {
         .containsExactlyInAnyOrderElementsOf(
             Arrays.stream(MethodType.values()).map(MethodType::protocolName).toList());
     assertThat(CompatibilityTable.names("Queue arguments"))
-        .containsExactlyInAnyOrderElementsOf(QueueArguments.names());
+        .containsExactlyInAnyOrderElementsOf(
+            Stream.of(QueueArgument.values()).map(QueueArgument::label).toList());
     assertThat(CompatibilityTable.names("Exchange arguments"))
         .containsExactlyInAnyOrderElementsOf(KnownArguments.ofExchanges());
     assertThat(CompatibilityTable.names("Consumer arguments"))
@@ -68,7 +69,7 @@ class CompatibilityTest {
     assertThat(CompatibilityTable.names("Message properties"))
         .containsExactlyInAnyOrderElementsOf(ofMessages);
     assertThat(CompatibilityTable.working("Exchange types"))
-        .containsExactlyInAnyOrderElementsOf(ExchangeType.names());
+        .containsExactlyInAnyOrderElementsOf(ExchangeType.descriptions().keySet());
   }
 
   /** A table in a section that no test knows would be compared with nothing. */

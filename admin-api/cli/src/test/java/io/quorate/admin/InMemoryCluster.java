@@ -809,7 +809,7 @@ public final class InMemoryCluster {
 
     @Override
     public List<Effect> check(List<? extends CatalogChange> changes) {
-      return changes.stream().map(change -> new Effect(true, null)).toList();
+      return changes.stream().map(change -> new Effect(true, null, List.of())).toList();
     }
 
     @Override

@@ -5,26 +5,15 @@ import io.quorate.amqp.protocol.ProtocolException;
 import io.quorate.frontend.core.consuming.StreamOptions;
 import io.quorate.raftqueue.api.catalog.FieldValues;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
-import io.quorate.raftqueue.api.message.ConsumerOptions;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the arguments of {@code basic.consume}. */
 final class ConsumerArguments {
 
-  private static final String PRIORITY = "x-priority";
+  static final String PRIORITY = "x-priority";
 
   private ConsumerArguments() {}
-
-  /** The arguments that have a meaning. */
-  static Set<String> known() {
-    Set<String> all = new TreeSet<>(StreamOptions.ARGUMENTS);
-    all.add(PRIORITY);
-    all.add(ConsumerOptions.TIMEOUT_ARGUMENT);
-    return all;
-  }
 
   /**
    * {@code x-priority}, 0 if absent.

@@ -13,26 +13,13 @@ import io.quorate.amqp.protocol.method.ExchangeUnbindOk;
 import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
-import io.quorate.raftqueue.api.catalog.KeyHeaders;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** The methods of class exchange. */
 final class ExchangeMethods {
-
-  /** The arguments of {@code exchange.declare} that have a meaning. */
-  static final Set<String> ARGUMENTS =
-      Set.of(
-          "alternate-exchange",
-          "hash-header",
-          "hash-property",
-          "x-delayed-type",
-          KeyHeaders.CACHE_SIZE,
-          KeyHeaders.CACHE_TTL,
-          KeyHeaders.DEDUPLICATION);
 
   private final Connection connection;
   private final MethodQueue methods;

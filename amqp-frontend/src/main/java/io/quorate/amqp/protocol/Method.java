@@ -18,11 +18,6 @@ public interface Method {
     return methodType().protocolName();
   }
 
-  /** Whether a content header and a body follow. */
-  default boolean hasContent() {
-    return methodType().hasContent();
-  }
-
   /**
    * Writes the fields, reserved ones as zero or empty, without the ids.
    *

@@ -33,11 +33,6 @@ public final class ProtocolException extends RuntimeException {
     return new ProtocolException(replyCode, text, true, 0, 0);
   }
 
-  /** An error that closes the channel, whatever its code. */
-  public static ProtocolException channel(ReplyCode replyCode, String text) {
-    return new ProtocolException(replyCode, text, false, 0, 0);
-  }
-
   /** The same error, caused by this method; unchanged when it has a method already. */
   public ProtocolException at(int causeClassId, int causeMethodId) {
     return classId != 0 || methodId != 0

@@ -2,8 +2,8 @@ package io.quorate.frontend.message;
 
 import com.google.protobuf.ByteString;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.api.stream.BlockEntries;
-import io.quorate.raftqueue.api.stream.StreamBlock;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +39,7 @@ public final class StreamRecords {
    *
    * @param stream its name, which is the routing key of the stream protocol's messages
    */
-  public StreamRecords(StreamBlock block, String stream) {
+  public StreamRecords(Block block, String stream) {
     this.stream = stream;
     this.hasMessages = block.hasMessages();
     this.entries = new BlockEntries(block.data(), block.firstOffset());

@@ -1,13 +1,16 @@
 package io.quorate.amqp.channel;
 
 import io.quorate.frontend.core.consuming.QueueTransformation;
+import io.quorate.frontend.core.consuming.StreamOptions;
 import io.quorate.frontend.message.DeliveryCounts;
 import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.frontend.message.StreamEntries;
 import io.quorate.raftqueue.api.catalog.KeyHeaders;
+import io.quorate.raftqueue.api.message.ConsumerOptions;
 import io.quorate.raftqueue.api.message.PublishOptions;
 import java.util.Set;
+import java.util.TreeSet;
 
 /** The arguments that channels know, for tests in other packages. */
 public final class KnownArguments {
@@ -15,11 +18,21 @@ public final class KnownArguments {
   private KnownArguments() {}
 
   public static Set<String> ofExchanges() {
-    return ExchangeMethods.ARGUMENTS;
+    return Set.of(
+        "alternate-exchange",
+        "hash-header",
+        "hash-property",
+        "x-delayed-type",
+        KeyHeaders.CACHE_SIZE,
+        KeyHeaders.CACHE_TTL,
+        KeyHeaders.DEDUPLICATION);
   }
 
   public static Set<String> ofConsumers() {
-    return ConsumerArguments.known();
+    Set<String> all = new TreeSet<>(StreamOptions.ARGUMENTS);
+    all.add(ConsumerArguments.PRIORITY);
+    all.add(ConsumerOptions.TIMEOUT_ARGUMENT);
+    return all;
   }
 
   public static Set<String> ofMessages() {

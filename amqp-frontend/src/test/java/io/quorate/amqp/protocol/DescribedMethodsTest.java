@@ -44,7 +44,7 @@ class DescribedMethodsTest {
           AMQImpl.readMethodFrom(
               new DataInputStream(new ByteArrayInputStream(Octets.payload(method))));
       assertThat(client.protocolMethodName()).isEqualTo(spec.name());
-      assertThat(client.hasContent()).isEqualTo(method.hasContent());
+      assertThat(client.hasContent()).isEqualTo(method.methodType().hasContent());
       // The client keeps tables unordered, so its octets may differ where their meaning does not.
       Method back = MethodCodec.read(ByteBuffer.wrap(client.toFrame(1).getPayload()));
       assertThat(Octets.components(back)).as(spec.name()).isEqualTo(Octets.components(method));

@@ -5,7 +5,7 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.message.PeekOptions;
-import io.quorate.raftqueue.api.stream.StreamBlock;
+import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.api.stream.StreamCursor;
 import io.quorate.raftqueue.api.stream.StreamFilter;
 import io.quorate.raftqueue.api.stream.StreamRead;
@@ -42,7 +42,7 @@ final class StoredMessages {
         .read(stream.ref(), cursor, ONE_BLOCK)
         .thenComposeAsync(
             read -> {
-              for (StreamBlock block : read.blocks()) {
+              for (Block block : read.blocks()) {
                 StreamRecords records = new StreamRecords(block, stream.name());
                 records.skipTo(offset);
                 if (records.next() && records.offset() == offset) {

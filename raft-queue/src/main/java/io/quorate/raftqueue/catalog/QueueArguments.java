@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Checks declarations of queues and policies against the rows of {@link QueueArgument}. */
@@ -90,13 +89,6 @@ public final class QueueArguments {
     return isValid(row.validPolicyValues(), value)
         ? null
         : "expected " + row.validPolicyValues().text() + ", got " + TableValues.describe(value);
-  }
-
-  /** All arguments with a meaning, including those that are refused. */
-  public static Set<String> names() {
-    return Arrays.stream(QueueArgument.values())
-        .map(QueueArgument::label)
-        .collect(Collectors.toSet());
   }
 
   /** Whether a declaration must have the same value as the existing queue. */

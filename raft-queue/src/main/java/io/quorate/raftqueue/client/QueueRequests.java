@@ -81,12 +81,11 @@ public final class QueueRequests {
     return requestStats(queue, Request.newBuilder().setRedeclare(Empty.getDefaultInstance()));
   }
 
-  /** Decides the deletion of a queue; completes with its figures at that moment. */
-  public CompletableFuture<QueueStats> delete(QueueRef queue, DeleteCondition condition) {
-    return delete(queue, condition, null, false);
-  }
-
-  /** With the user whom the event of the deletion names. */
+  /**
+   * Decides the deletion of a queue; completes with its figures at that moment.
+   *
+   * @param user whom the event of the deletion names
+   */
   public CompletableFuture<QueueStats> delete(
       QueueRef queue, DeleteCondition condition, @Nullable String user, boolean isForever) {
     DeleteRequest.Builder delete =

@@ -77,12 +77,6 @@ public final class ShardClient {
   /**
    * @param ids source of numbers for consumers, attachments and requests, unique on the node
    * @param inFlightBytes is notified of changes of the bytes without a confirm
-   */
-  public ShardClient(int shard, Session session, AtomicLong ids, LongConsumer inFlightBytes) {
-    this(shard, session, ids, inFlightBytes, null);
-  }
-
-  /**
    * @param moved null for a shard whose queues cannot move
    */
   public ShardClient(

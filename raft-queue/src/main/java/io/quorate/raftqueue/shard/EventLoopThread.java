@@ -50,10 +50,6 @@ public final class EventLoopThread implements EventLoop, Progress, AutoCloseable
   private volatile boolean willWake;
   private volatile boolean closed;
 
-  public EventLoopThread(String name) {
-    this(name, SettingValues.DEFAULTS);
-  }
-
   public EventLoopThread(String name, SettingValues settings) {
     this.maxBatchDelayNanos =
         TimeUnit.MICROSECONDS.toNanos(settings.get(ShardSettings.BATCH_DELAY_MAX_US));

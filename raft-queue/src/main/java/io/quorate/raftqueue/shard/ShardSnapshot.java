@@ -138,11 +138,6 @@ public final class ShardSnapshot implements AutoCloseable {
 
   // ---- reading
 
-  /** Reads a snapshot without page files. All messages are in memory. */
-  public static ShardState read(InputStream in) throws IOException {
-    return read(in, Pages.NONE, state -> {});
-  }
-
   /** Reads a snapshot into a state whose streams keep no further records. */
   public static ShardState read(InputStream in, Pages pages, Consumer<ShardState> progress)
       throws IOException {

@@ -71,7 +71,8 @@ class LostShardTest {
 
   /** Leaves a session with one confirmed message, which a restarted shard does not know. */
   private void begin(int shard) {
-    client = new ShardClient(shard, Session.getDefaultInstance(), new AtomicLong(), bytes -> {});
+    client =
+        new ShardClient(shard, Session.getDefaultInstance(), new AtomicLong(), bytes -> {}, null);
     attach(Attached.newBuilder());
     publish();
     client.receive(FromShard.newBuilder().setAttachment(attachment).setAppliedSequence(1).build());

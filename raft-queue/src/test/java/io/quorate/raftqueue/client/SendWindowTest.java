@@ -18,7 +18,7 @@ class SendWindowTest {
   private static final int MAX_WINDOW_BYTES = 500;
 
   private final ShardClient client =
-      new ShardClient(0, Session.getDefaultInstance(), new AtomicLong(), bytes -> {});
+      new ShardClient(0, Session.getDefaultInstance(), new AtomicLong(), bytes -> {}, null);
   private long windowBytes;
   private long attachment;
   private long published;

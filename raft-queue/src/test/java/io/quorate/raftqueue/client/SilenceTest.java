@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** The test plays the leader of a real client. */
 class SilenceTest {
   private final ShardClient client =
-      new ShardClient(0, Session.getDefaultInstance(), new AtomicLong(), bytes -> {});
+      new ShardClient(0, Session.getDefaultInstance(), new AtomicLong(), bytes -> {}, null);
   private final Silence silence = new Silence(0, client);
   private final List<Request> probes = new ArrayList<>();
   private long attachment;

@@ -11,6 +11,7 @@ import io.quorate.raftqueue.queue.BatchMaker.Step;
 import io.quorate.raftqueue.queue.QuarantineOrders.Order;
 import io.quorate.raftqueue.queue.ShardDump.MessageDump;
 import io.quorate.raftqueue.queue.ShardDump.QueueDump;
+import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.shard.ShardSnapshot;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -171,6 +172,7 @@ class QuarantinePropertyTest {
     try (ShardSnapshot snapshot = ShardSnapshot.capture(state, 0)) {
       snapshot.write(out);
     }
-    return ShardSnapshot.read(new ByteArrayInputStream(out.toByteArray()));
+    return ShardSnapshot.read(
+        new ByteArrayInputStream(out.toByteArray()), Pages.NONE, restoring -> {});
   }
 }

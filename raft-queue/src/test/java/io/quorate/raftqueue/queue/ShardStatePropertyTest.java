@@ -131,7 +131,10 @@ class ShardStatePropertyTest {
       model.apply(batch.build());
       if (i == restartAfter) {
         state =
-            ShardSnapshot.read(new ByteArrayInputStream(bytes(ShardSnapshot.capture(state, i))));
+            ShardSnapshot.read(
+                new ByteArrayInputStream(bytes(ShardSnapshot.capture(state, i))),
+                Pages.NONE,
+                restoring -> {});
       }
 
       assertThat(ShardDump.of(state)).isEqualTo(model.dump());
@@ -164,7 +167,8 @@ class ShardStatePropertyTest {
     ShardDump atCapture = ShardDump.of(before);
     // The original goes on while the snapshot is written: what was captured must not move.
     batches.subList(cut, batches.size()).forEach(batch -> before.apply(batch, ApplyListener.NONE));
-    ShardState restored = ShardSnapshot.read(new ByteArrayInputStream(bytes(captured)));
+    ShardState restored =
+        ShardSnapshot.read(new ByteArrayInputStream(bytes(captured)), Pages.NONE, restoring -> {});
     assertThat(ShardDump.of(restored)).isEqualTo(atCapture);
 
     batches
@@ -492,7 +496,8 @@ class ShardStatePropertyTest {
     byte[] whole = snapshotOf(steps);
     for (int length = 0; length < whole.length; length += 1 + whole.length / 50) {
       byte[] cut = Arrays.copyOf(whole, length);
-      assertThatThrownBy(() -> ShardSnapshot.read(new ByteArrayInputStream(cut)))
+      assertThatThrownBy(
+              () -> ShardSnapshot.read(new ByteArrayInputStream(cut), Pages.NONE, restoring -> {}))
           .isInstanceOf(IOException.class);
     }
   }
@@ -510,7 +515,7 @@ class ShardStatePropertyTest {
     byte[] damaged = snapshotOf(steps);
     damaged[where % damaged.length] ^= (byte) flip;
     try {
-      ShardSnapshot.read(new ByteArrayInputStream(damaged));
+      ShardSnapshot.read(new ByteArrayInputStream(damaged), Pages.NONE, restoring -> {});
     } catch (IOException | ReleaseException e) {
       assertThat(e).hasMessageMatching("(?s).+");
     }

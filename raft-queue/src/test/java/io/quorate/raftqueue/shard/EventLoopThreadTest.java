@@ -3,6 +3,7 @@ package io.quorate.raftqueue.shard;
 import static io.quorate.testing.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.testing.TimeLimit;
 import java.lang.ref.WeakReference;
 import java.util.List;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 
 class EventLoopThreadTest {
 
-  private final EventLoopThread loop = new EventLoopThread("test-loop");
+  private final EventLoopThread loop = new EventLoopThread("test-loop", SettingValues.DEFAULTS);
 
   @AfterEach
   void close() {
@@ -135,7 +136,7 @@ class EventLoopThreadTest {
 
   @Test
   void aCancelledTimerLetsGoOfItsTask() {
-    try (EventLoopThread own = new EventLoopThread("timers")) {
+    try (EventLoopThread own = new EventLoopThread("timers", SettingValues.DEFAULTS)) {
       WeakReference<Object> queue = setAndCancelTimer(own);
       System.gc();
       assertThat(queue.get()).isNull();

@@ -117,7 +117,7 @@ class CommitTest {
     QueueRef target = declare("target", TARGET);
     int local = QueueRef.localShard(9);
     ShardClient unreachable =
-        new ShardClient(local, Session.getDefaultInstance(), new AtomicLong(), bytes -> {});
+        new ShardClient(local, Session.getDefaultInstance(), new AtomicLong(), bytes -> {}, null);
     unreachable.abandonAfter(1);
     node.clients.put(local, unreachable);
     List<Commit.Publish> messages = new ArrayList<>(List.of(publish(home, 1)));
@@ -313,7 +313,7 @@ class CommitTest {
         .clients
         .get(queue.shard())
         .requests()
-        .delete(queue, DeleteCondition.of(false, true));
+        .delete(queue, DeleteCondition.of(false, true), null, false);
   }
 
   /** A subscriber that leaves must not close the channels of publishers. */
@@ -323,7 +323,10 @@ class CommitTest {
     QueueRef target =
         declare("target", shard, Map.of("x-max-length", 10, "x-overflow", "reject-publish"));
     node.catalogStalledUs = Long.MAX_VALUE;
-    node.clients.get(shard).requests().delete(target, DeleteCondition.of(false, false));
+    node.clients
+        .get(shard)
+        .requests()
+        .delete(target, DeleteCondition.of(false, false), null, false);
     sim.time.pass(100_000);
 
     CompletableFuture<Void> plain = commitTo(target);

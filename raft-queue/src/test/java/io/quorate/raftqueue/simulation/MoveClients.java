@@ -208,7 +208,7 @@ final class MoveClients {
             await(
                 process,
                 "the deletion of doomed",
-                requests.delete(queue, DeleteCondition.NONE),
+                requests.delete(queue, DeleteCondition.NONE, null, false),
                 (stats, failure) -> sim.change(new CatalogChange.DeleteQueue(queue.id())));
           } else {
             await(

@@ -15,6 +15,7 @@ import io.quorate.raftqueue.queue.Producers;
 import io.quorate.raftqueue.queue.QueueListener;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.ShardState;
+import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.shard.ShardSnapshot;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -151,7 +152,8 @@ final class OtherShard implements ApplyListener, QueueListener {
     try (ShardSnapshot snapshot = ShardSnapshot.capture(original, 0)) {
       ByteArrayOutputStream bytes = new ByteArrayOutputStream();
       snapshot.write(bytes);
-      return ShardSnapshot.read(new ByteArrayInputStream(bytes.toByteArray()));
+      return ShardSnapshot.read(
+          new ByteArrayInputStream(bytes.toByteArray()), Pages.NONE, restoring -> {});
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

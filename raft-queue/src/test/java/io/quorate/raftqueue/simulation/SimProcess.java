@@ -92,7 +92,8 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
     this.replica = new ShardReplica(SimRaft.SHARD, loop, this, sim.settings());
     this.member = new SimMember(sim.raft(), node, log, replica, loop, time);
     session = Session.newBuilder().setNode(node.id()).setIncarnation(run).build();
-    this.client = new ShardClient(SimRaft.SHARD, session, ids, bytes -> inFlightBytes += bytes);
+    this.client =
+        new ShardClient(SimRaft.SHARD, session, ids, bytes -> inFlightBytes += bytes, null);
     this.directory = new LeaderDirectory(this::notifyLater);
     directory.addListener((group, leader) -> leaderChanged(leader));
   }

@@ -745,7 +745,8 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
               0,
               Session.newBuilder().setNode(node).setIncarnation(incarnation).build(),
               new AtomicLong(),
-              bytes -> {});
+              bytes -> {},
+              null);
     }
 
     /** Attaches over a new link. Messages in flight on the old link are lost. */

@@ -300,11 +300,14 @@ class StreamLeaderTest {
     failOver();
     assertThat(get(client.requests().redeclare(STREAM)).consumers()).isEqualTo(2);
     assertRefused(
-        client.requests().delete(STREAM, new DeleteCondition(true, false, false)), "in use");
+        client.requests().delete(STREAM, new DeleteCondition(true, false, false), null, false),
+        "in use");
     assertRefused(
-        client.requests().delete(STREAM, new DeleteCondition(false, true, false)), "not empty");
+        client.requests().delete(STREAM, new DeleteCondition(false, true, false), null, false),
+        "not empty");
 
-    assertThat(get(client.requests().delete(STREAM, DeleteCondition.NONE)).ready()).isEqualTo(5);
+    assertThat(get(client.requests().delete(STREAM, DeleteCondition.NONE, null, false)).ready())
+        .isEqualTo(5);
     shard.deleteDefinition(1);
     streams.append(STREAM, entries(1, 10, "", 0), outcomes::add);
     shard.settle();

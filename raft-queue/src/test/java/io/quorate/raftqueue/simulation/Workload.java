@@ -119,7 +119,7 @@ final class Workload {
           process
               .client()
               .requests()
-              .delete(ref(queue), new DeleteCondition(!ifEmpty, ifEmpty, false)));
+              .delete(ref(queue), new DeleteCondition(!ifEmpty, ifEmpty, false), null, false));
     } else if (requests && choice < 890) {
       PeekOptions options =
           time.oneIn(2)

@@ -11,7 +11,7 @@ import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.api.message.PeekOptions;
 import io.quorate.raftqueue.api.message.PeekResult;
-import io.quorate.raftqueue.api.stream.StreamBlock;
+import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.api.stream.StreamCursor;
 import io.quorate.raftqueue.api.stream.StreamFilter;
 import io.quorate.raftqueue.api.stream.StreamRead;
@@ -164,7 +164,7 @@ record StreamPages(Broker broker, Executor executor) {
     }
 
     /** Returns whether the page has taken all of the block. */
-    private boolean take(StreamBlock block) {
+    private boolean take(Block block) {
       StreamRecords records = new StreamRecords(block, stream.name());
       records.skipTo(next);
       while (records.next()) {

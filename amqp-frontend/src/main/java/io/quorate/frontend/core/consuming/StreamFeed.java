@@ -124,11 +124,6 @@ public final class StreamFeed {
                     : completedFuture(read.blocks().get(0).firstOffset()));
   }
 
-  /** Delivers a record again. */
-  public void requeue(long offset) {
-    Objects.requireNonNull(consumer.named()).release(AckBatch.Kind.REQUEUE, offset);
-  }
-
   /** Stores the offset up to which all is acked. */
   public void ack(long[] offsets, Completion completion) {
     NamedConsumer named = Objects.requireNonNull(consumer.named());

@@ -5,7 +5,7 @@ import io.quorate.frontend.core.socket.EventQueue;
 import io.quorate.frontend.message.StreamRecords;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.message.Streams;
-import io.quorate.raftqueue.api.stream.StreamBlock;
+import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.api.stream.StreamCursor;
 import io.quorate.raftqueue.api.stream.StreamFilter;
 import io.quorate.raftqueue.api.stream.StreamRead;
@@ -33,7 +33,7 @@ final class StreamReader {
   private final QueueDefinition stream;
   private final StreamFilter filter;
   private final Runnable onRead;
-  private final ArrayDeque<StreamBlock> blocks = new ArrayDeque<>();
+  private final ArrayDeque<Block> blocks = new ArrayDeque<>();
   private @Nullable StreamRecords records;
   private @Nullable CompletableFuture<StreamRead> pending;
 
@@ -90,7 +90,7 @@ final class StreamReader {
           return records;
         }
       }
-      StreamBlock block = blocks.poll();
+      Block block = blocks.poll();
       records = block == null ? null : new StreamRecords(block, stream.name());
       if (records == null) {
         return null;

@@ -3,9 +3,7 @@ package io.quorate.raftqueue.catalog.routing;
 import io.quorate.raftqueue.api.catalog.DelayHeader;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.KeyHeaders;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -47,11 +45,6 @@ public enum ExchangeType {
       all.put(type.text, type.description);
     }
     return all;
-  }
-
-  /** The names that {@code exchange.declare} accepts. */
-  public static List<String> names() {
-    return Arrays.stream(values()).map(type -> type.text).toList();
   }
 
   /** The type with a name, or null. */

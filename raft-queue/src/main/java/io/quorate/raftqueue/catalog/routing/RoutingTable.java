@@ -175,11 +175,6 @@ public final class RoutingTable {
     return routes == null || !routes.exchanges().isEmpty() ? null : routes.queues();
   }
 
-  /** {@link #route(String, List, RoutedMessage)} with one routing key. */
-  public @Nullable List<QueueRef> route(String exchange, String routingKey, RoutedMessage message) {
-    return route(exchange, List.of(routingKey), message);
-  }
-
   /**
    * The queues for a message, without duplicates.
    *

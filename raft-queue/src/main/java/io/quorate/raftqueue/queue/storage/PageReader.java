@@ -67,7 +67,7 @@ final class PageReader {
     ChunkKey key = new ChunkKey(queue, chunk.first);
     waiting.computeIfAbsent(key, any -> new ArrayList<>(1)).add(then);
     if (hasRoom()) {
-      read(queue, chunk);
+      read(chunk);
     } else if (!chunk.reading) {
       line.add(key);
     }
@@ -99,7 +99,7 @@ final class PageReader {
       if (chunk == null) {
         runWaiting(key);
       } else {
-        read(key.queue(), chunk);
+        read(chunk);
       }
     }
   }
@@ -121,13 +121,13 @@ final class PageReader {
       left -= chunk.bytes;
       // A larger message is read when its consumer has room for it.
       if (!chunk.resident && chunk.bytes <= maxReadingBytes + Chunk.FULL_BYTES) {
-        read(queue, chunk);
+        read(chunk);
       }
       chunk = queue.index().after(chunk.first);
     }
   }
 
-  private void read(QueueMessages queue, Chunk chunk) {
+  private void read(Chunk chunk) {
     if (chunk.reading || chunk.damaged) {
       return;
     }
@@ -187,7 +187,7 @@ final class PageReader {
       if (message != null) {
         messages.add(message);
       } else if (page.extent() != extents.get(number)) {
-        read(key.queue(), chunk); // from its new place
+        read(chunk); // from its new place
         return;
       } else {
         page.isDamaged = true;
@@ -287,7 +287,7 @@ final class PageReader {
               && current != null
               && !current.resident
               && !current.isShed()) {
-            read(key.queue(), current);
+            read(current);
           }
         });
     return extents.stream().mapToLong(Extent::length).sum();
@@ -302,7 +302,7 @@ final class PageReader {
           chunk = queue.index().after(chunk.first)) {
         if (!dropDamagedPages(queue, chunk, isDamaged) && left > 0) {
           left -= chunk.bytes;
-          read(queue, chunk);
+          read(chunk);
         }
       }
     }
@@ -324,7 +324,7 @@ final class PageReader {
     Chunk chunk = queue.index().at(first);
     if (chunk != null && chunk.damaged) {
       chunk.damaged = false;
-      read(queue, chunk);
+      read(chunk);
     }
   }
 

@@ -201,10 +201,11 @@ class RoutingTableTest {
     f.bind("", Arguments.NONE, one);
     h.bind("", Arguments.of(Map.of("a", 1)), one);
     h.bind("", Arguments.of(Map.of("b", 1)), two);
-    table.route("f", "k", () -> headers(asked));
+    table.route("f", List.of("k"), () -> headers(asked));
     assertThat(asked).hasValue(0);
     f.bind("", Arguments.NONE, h);
-    assertThat(table.route("f", "k", () -> headers(asked))).containsExactly(one.definition().ref());
+    assertThat(table.route("f", List.of("k"), () -> headers(asked)))
+        .containsExactly(one.definition().ref());
     assertThat(asked).hasValue(1);
   }
 
@@ -214,7 +215,7 @@ class RoutingTableTest {
   }
 
   private List<QueueRef> route(String exchange, String key) {
-    return table.route(exchange, key, Map::of);
+    return table.route(exchange, List.of(key), Map::of);
   }
 
   private ExchangeNode exchange(String name, String type, String alternate) {

@@ -50,7 +50,7 @@ final class LargeNode implements ReplicaServices {
     Session session = Session.newBuilder().setNode(id).setIncarnation(1).build();
     AtomicLong ids = new AtomicLong();
     for (int shard = 0; shard < shards; shard++) {
-      clients.put(shard, new ShardClient(shard, session, ids, bytes -> {}));
+      clients.put(shard, new ShardClient(shard, session, ids, bytes -> {}, null));
     }
     wakeEachSecond();
   }

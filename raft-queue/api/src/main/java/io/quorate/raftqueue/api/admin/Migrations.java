@@ -50,9 +50,6 @@ public interface Migrations {
       String password,
       boolean acceptsHarm,
       String amqp10Queues) {
-    public Source(List<String> urls, List<String> amqpUrls, String user, String password) {
-      this(urls, amqpUrls, user, password, false, "");
-    }
 
     @Override
     public String toString() {
@@ -113,12 +110,7 @@ public interface Migrations {
       long startedAtMs,
       List<String> vhosts,
       List<Tally> account,
-      List<String> losses) {
-    /** With an empty account. */
-    public State(String source, Phase phase, long startedAtMs, List<String> vhosts) {
-      this(source, phase, startedAtMs, vhosts, List.of(), List.of());
-    }
-  }
+      List<String> losses) {}
 
   /**
    * The account of a queue. One without a name sums the queues for which the account has no room.

@@ -213,13 +213,7 @@ public interface Catalog extends QueuePlaces {
    * @param ties of the policies that the queue or the exchange of a declaration has at that point.
    *     Null if the search was left out, because the changes together need too many searches
    */
-  record Effect(boolean isChange, @Nullable RefusedException refusal, @Nullable List<Tie> ties) {
-
-    /** Without ties. */
-    public Effect(boolean isChange, @Nullable RefusedException refusal) {
-      this(isChange, refusal, List.of());
-    }
-  }
+  record Effect(boolean isChange, @Nullable RefusedException refusal, @Nullable List<Tie> ties) {}
 
   /**
    * Two policies, or two operator policies, that match with the same priority, while none with a

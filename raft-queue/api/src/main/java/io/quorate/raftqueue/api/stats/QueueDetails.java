@@ -35,34 +35,6 @@ public record QueueDetails(
     QueueAges ages,
     QueueWaits waits) {
 
-  /** Of a queue that is no stream. */
-  public QueueDetails(
-      long bytes,
-      long readyBytes,
-      long unackedBytes,
-      long residentMessages,
-      long residentBytes,
-      long memory,
-      ByteString headProperties,
-      long quietMs,
-      Map<String, QueueStats.Traffic> events) {
-    this(
-        bytes,
-        readyBytes,
-        unackedBytes,
-        residentMessages,
-        residentBytes,
-        memory,
-        headProperties,
-        quietMs,
-        events,
-        0,
-        null,
-        false,
-        QueueAges.NONE,
-        QueueWaits.NONE);
-  }
-
   public QueueStats.Traffic count(MessageEvent event) {
     return events.getOrDefault(event.label(), QueueStats.Traffic.NONE);
   }

@@ -31,7 +31,7 @@ import java.util.zip.CRC32C;
  * Numbers are big endian. A <em>record</em> has one offset. An <em>entry</em> is one record, or a
  * sub-batch of them.
  */
-public final class Block implements StreamBlock {
+public final class Block {
 
   /** What the entries contain. */
   public enum Kind {
@@ -98,20 +98,8 @@ public final class Block implements StreamBlock {
       return length;
     }
 
-    public int headerLength() {
-      return FIXED_HEADER_BYTES + Integer.BYTES * filterHashes.length;
-    }
-
     public Kind kind() {
       return kind;
-    }
-
-    public int entries() {
-      return entries;
-    }
-
-    public int records() {
-      return records;
     }
 
     public long firstOffset() {
@@ -125,10 +113,6 @@ public final class Block implements StreamBlock {
 
     public long timeMs() {
       return timeMs;
-    }
-
-    public int dataCrc() {
-      return dataCrc;
     }
 
     /** Empty if no record has a filter value. */
@@ -268,27 +252,26 @@ public final class Block implements StreamBlock {
     return header;
   }
 
-  @Override
+  /** Whether it has {@link #messages}; else {@link #data} has entries of the stream protocol. */
   public boolean hasMessages() {
     return header.kind == Kind.MESSAGES;
   }
 
-  @Override
   public long firstOffset() {
     return header.firstOffset;
   }
 
-  @Override
+  /** How many offsets it takes. */
   public int records() {
     return header.records;
   }
 
-  @Override
+  /** As {@link #records}, but a sub-batch counts as one. */
   public int entries() {
     return header.entries;
   }
 
-  @Override
+  /** The CRC-32 of {@link #data}. */
   public int crc() {
     return header.dataCrc;
   }
@@ -298,7 +281,7 @@ public final class Block implements StreamBlock {
     return header.nextOffset();
   }
 
-  @Override
+  /** When it was appended, in milliseconds since 1970; not before the block before it. */
   public long timeMs() {
     return header.timeMs;
   }
@@ -315,12 +298,12 @@ public final class Block implements StreamBlock {
     return headerBytes.concat(data);
   }
 
-  @Override
+  /** Without {@link #hasMessages}: as {@code AppendedEntries.data}. */
   public ByteString data() {
     return data;
   }
 
-  @Override
+  /** With {@link #hasMessages}: one for each record. They share the bytes of the block. */
   public List<Message> messages() {
     if (header.kind != Kind.MESSAGES) {
       throw new IllegalStateException("expected a block of messages, got one of entries");

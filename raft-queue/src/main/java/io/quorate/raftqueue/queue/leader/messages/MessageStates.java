@@ -357,7 +357,7 @@ public final class MessageStates implements MessageView {
     return ready.first(messages, heldBack(messages));
   }
 
-  @Override
+  /** The first ready message of the lowest priority, also if it waits for its group; or -1. */
   public long oldestReady(QueueMessages messages) {
     long first = ready.firstOfLowestPriority(messages, heldBack(messages));
     long waiting = groups == null ? -1 : groups.firstWaiting(messages, false, heldBack(messages));

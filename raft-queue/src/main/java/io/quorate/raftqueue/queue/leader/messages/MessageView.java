@@ -48,9 +48,6 @@ public interface MessageView {
   /** The first ready message of the highest priority; -1 if there is none. */
   long firstReady(QueueMessages messages);
 
-  /** The first ready message of the lowest priority, also if it waits for its group; or -1. */
-  long oldestReady(QueueMessages messages);
-
   /** As {@link MessageGroups#first}. */
   long firstOfGroups(QueueMessages messages);
 
