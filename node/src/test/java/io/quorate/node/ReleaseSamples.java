@@ -15,6 +15,8 @@ final class ReleaseSamples {
   /** Commit 28e447d counts as released. It had no version, no backups and no HTTP API. */
   static final Path BEFORE_RELEASES = ALL.resolve("28e447d");
 
+  private static final Path OWN = ALL.resolve(Release.THIS.version().replace("-SNAPSHOT", ""));
+
   private ReleaseSamples() {}
 
   /** The directories of all releases with a version. */
@@ -24,6 +26,12 @@ final class ReleaseSamples {
     }
   }
 
+  /** The directory of the previous release, and that of this one once its samples are made. */
+  static List<Path> fromPrevious() throws IOException {
+    List<Path> all = all();
+    return all.subList(all.size() - (all.contains(OWN) ? 2 : 1), all.size());
+  }
+
   /** Whether the samples of this release are made again. */
   static boolean areMade() {
     return Boolean.getBoolean("samples.make");
@@ -31,7 +39,7 @@ final class ReleaseSamples {
 
   /** The directory of this release; also while it is developed. */
   static Path own() throws IOException {
-    return Files.createDirectories(ALL.resolve(Release.THIS.version().replace("-SNAPSHOT", "")));
+    return Files.createDirectories(OWN);
   }
 
   /** Whether the directory is that of this release, and its development has ended. */

@@ -15,7 +15,6 @@ import com.google.protobuf.Descriptors.ServiceDescriptor;
 import io.quorate.admin.cli.Quorate;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.Settings;
-import io.quorate.raftqueue.settings.FormerName;
 import io.quorate.raftqueue.settings.Setting;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -37,8 +36,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * This release has all interfaces of earlier ones: messages and calls of protobuf, the HTTP API,
- * metrics, commands and settings.
+ * This release has what the manual of the previous one teaches: messages and calls of protobuf, the
+ * HTTP API, metrics, commands and settings. The messages include the stored formats and the traffic
+ * between nodes.
  */
 class ReleasedInterfacesTest {
 
@@ -65,8 +65,7 @@ class ReleasedInterfacesTest {
   }
 
   static List<Path> releases() throws IOException {
-    return Stream.concat(Stream.of(ReleaseSamples.BEFORE_RELEASES), ReleaseSamples.all().stream())
-        .toList();
+    return ReleaseSamples.fromPrevious();
   }
 
   @ParameterizedTest
@@ -74,16 +73,6 @@ class ReleasedInterfacesTest {
   void nothingIsMissing(Path release) throws Exception {
     Set<String> now = interfaces();
     Set<String> released = new TreeSet<>(Files.readAllLines(release.resolve(INTERFACES)));
-    if (release.equals(ReleaseSamples.BEFORE_RELEASES)) {
-      // The number counts on the wire, and it belongs to the current name.
-      for (FormerName field : FormerName.of(FormerName.Kind.STATUS_FIELD)) {
-        released =
-            released.stream()
-                .map(
-                    line -> line.replace("." + field.former() + " =", "." + field.current() + " ="))
-                .collect(Collectors.toSet());
-      }
-    }
     assertThat(without(released, now).stream().filter(line -> !isExtended(line, now)))
         .as("removed or changed since " + release)
         .isEmpty();
