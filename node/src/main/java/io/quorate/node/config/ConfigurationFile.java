@@ -1,7 +1,6 @@
 package io.quorate.node.config;
 
 import io.quorate.node.config.rabbitmq.RabbitMqConfiguration;
-import io.quorate.raftqueue.settings.FormerName;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.Suggestions;
 import io.quorate.raftqueue.system.TextFile;
@@ -83,8 +82,7 @@ final class ConfigurationFile {
               .formatted(source, line.replaceFirst("(?s)([\\h:=]).+", "$1…")));
       return;
     }
-    Integer before =
-        seen.putIfAbsent(FormerName.currentName(FormerName.Kind.SETTING, name), number);
+    Integer before = seen.putIfAbsent(name, number);
     if (before != null) {
       builder.problem(source + ": duplicate setting " + name + ", already set in line " + before);
       return;
@@ -120,14 +118,12 @@ final class ConfigurationFile {
     } else {
       value = strip(upTo(COMMENT, rest));
     }
-    // Release 0.1.0 took the whole text. A node that left that directory would start empty.
-    if (Configuration.isPath(setting) && new File(whole).exists()) {
-      if (!value.equals(whole)) {
-        builder.warn(
-            "%s: the quotes or the comment are a part of %s, since '%s' exists"
-                .formatted(source, setting.name(), whole));
-      }
-      return whole;
+    // A node that left a directory with such a name would start empty.
+    if (Configuration.isPath(setting) && !value.equals(whole) && new File(whole).exists()) {
+      builder.problem(
+          ("%s: %s is ambiguous, since %s exists with the quotes or the comment in its name."
+                  + " Rename it, or put its whole name in further quotes")
+              .formatted(source, setting.name(), new File(whole).getAbsolutePath()));
     }
     if (!quoted.matches() && !hasOwnSyntax(setting)) {
       refuseForeignSyntax(value, source + ": " + setting.name());

@@ -77,6 +77,19 @@ class ConfigurationFileTest {
   }
 
   @Test
+  void refusesToLeaveADirectoryThatHasTheCommentInItsName() throws Exception {
+    Path data = Files.createDirectory(directory.resolve("data # fast"));
+    assertThat(
+            catchThrowableOfType(ConfigurationException.class, () -> load("data.dir = " + data))
+                .problems())
+        .singleElement()
+        .asString()
+        .contains("line 1: data.dir is ambiguous, since " + data + " exists");
+    assertThat(load("data.dir = '" + data + "'").get(NodeSettings.DATA_DIR))
+        .hasToString(data.toString());
+  }
+
+  @Test
   void everyDefaultCanBeWrittenInTheFile() throws Exception {
     Configuration configuration =
         load(
@@ -94,14 +107,6 @@ class ConfigurationFileTest {
         .contains("line 1: the '#' and the text after it are a part of default.password")
         .doesNotContain("apple", "tree");
     assertThat(load("default.password = 'apple #tree'").warnings()).isEmpty();
-  }
-
-  @Test
-  void aNodeKeepsTheDirectoryThatHasACommentInItsName() throws Exception {
-    Path data = Files.createDirectory(directory.resolve("data # on the fast disk"));
-    Configuration configuration = load("data.dir = " + data);
-    assertThat(configuration.get(NodeSettings.DATA_DIR)).isEqualTo(data);
-    assertThat(configuration.warnings()).singleElement().asString().contains(data + "' exists");
   }
 
   @ParameterizedTest
