@@ -12,7 +12,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -111,8 +110,7 @@ final class CommandLineOptions {
     // A name may begin with @, which picocli would take for a file of arguments.
     CommandLine parser =
         new CommandLine(this).setOverwrittenOptionsAllowed(true).setExpandAtFiles(false);
-    for (Setting<?> setting :
-        Stream.concat(Settings.all().stream(), Settings.former().stream()).toList()) {
+    for (Setting<?> setting : Settings.all()) {
       parser
           .getCommandSpec()
           .addOption(

@@ -404,7 +404,6 @@ final class NodeAssembly implements AutoCloseable {
   private void startHttp(int node, String host, @Nullable ServerTls tls, NodeMetrics metrics)
       throws IOException {
     RabbitMqMetrics rabbitMq = new RabbitMqMetrics(name(node), displayName());
-    boolean hasFormerLabels = settings.get(NodeSettings.METRICS_FORMER_LABELS).equals("true");
     boolean isPerObject = settings.get(NodeSettings.METRICS_PER_OBJECT).equals("true");
     PageWorker scrapes = new PageWorker(PAGE_PATIENCE, health::stalledPage);
     PageWorker checks = new PageWorker(PAGE_PATIENCE, health::stalledPage);
@@ -420,8 +419,7 @@ final class NodeAssembly implements AutoCloseable {
                     .build(),
             () -> new BoundedServerChannel(settings.get(NodeSettings.HTTP_MAX_CONNECTIONS)),
             Map.of(
-                "/metrics",
-                    scrapes.guard(query -> metrics.page(rabbitMq, hasFormerLabels, isPerObject)),
+                "/metrics", scrapes.guard(query -> metrics.page(rabbitMq, isPerObject)),
                 "/metrics/per-object", scrapes.guard(query -> metrics.perObjectPage(rabbitMq)),
                 "/metrics/detailed", scrapes.guard(query -> metrics.detailedPage(rabbitMq, query)),
                 "/health/cluster", checks.guard(query -> health.clusterPage()),

@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -45,6 +46,8 @@ class DocumentsTest {
   private static final Pattern TITLE = Pattern.compile("(?m)^#+ (.*)$");
   private static final Pattern LINK = Pattern.compile("]\\(([^)#\\s]*)(?:#([^)\\s]*))?\\)");
   private static final Pattern CODE = Pattern.compile("`([^`\n]+)`");
+
+  private static final Pattern REMOVED_NAMES = Pattern.compile("(?m)^\\| Removed .*(\n\\|.*)+");
 
   /** A class with a member: {@code QueueLeader.deliver}, {@code ConversationsTest#plays}. */
   private static final Pattern CLASS =
@@ -228,7 +231,6 @@ class DocumentsTest {
   void settingsExist() {
     Set<String> settings = new HashSet<>();
     Settings.all().forEach(setting -> settings.add(setting.name()));
-    Settings.former().forEach(setting -> settings.add(setting.name()));
     Set<String> areas =
         settings.stream().map(name -> name.replaceAll("\\..*", "")).collect(Collectors.toSet());
     assertThat(
@@ -262,12 +264,20 @@ class DocumentsTest {
     currentDocuments()
         .forEach(
             (page, text) ->
-                CODE.matcher(FENCE.matcher(text).replaceAll(""))
+                CODE.matcher(withoutRemovedNames(FENCE.matcher(text).replaceAll("")))
                     .results()
                     .map(code -> code.group(1))
                     .filter(code -> !isValid.test(code))
                     .forEach(code -> invalid.add(page + ": " + code)));
     return invalid;
+  }
+
+  /** A table of removed names has them in its first column. Their replacements must exist. */
+  private static String withoutRemovedNames(String text) {
+    return REMOVED_NAMES
+        .matcher(text)
+        .replaceAll(
+            table -> Matcher.quoteReplacement(table.group().replaceAll("(?m)^\\|[^|]*", "")));
   }
 
   /** True for all that is no name of a class. */

@@ -13,7 +13,9 @@ import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
+import io.quorate.admin.v1.ClusterServiceGrpc;
 import io.quorate.admin.v1.DefinitionsServiceGrpc;
+import io.quorate.admin.v1.GetStatusRequest;
 import io.quorate.admin.v1.ImportDefinitionsRequest;
 import java.io.BufferedReader;
 import java.net.Socket;
@@ -360,6 +362,22 @@ class HttpRightsTest {
       create("slow", "management", missing);
       socket.getOutputStream().write(new byte[] {'{', '}'});
       return reply.lines().filter(line -> line.startsWith("HTTP/")).findFirst().orElseThrow();
+    }
+  }
+
+  @Test
+  void evenTheStatusNeedsCredentialsInGrpc() {
+    ManagedChannel admin =
+        ManagedChannelBuilder.forAddress("127.0.0.1", nodes.node(1).adminPort())
+            .usePlaintext()
+            .build();
+    try {
+      var cluster = ClusterServiceGrpc.newBlockingStub(admin);
+      assertThatException()
+          .isThrownBy(() -> cluster.getStatus(GetStatusRequest.getDefaultInstance()))
+          .withMessageContainingAll("UNAUTHENTICATED", "expected a user and a password");
+    } finally {
+      admin.shutdownNow();
     }
   }
 

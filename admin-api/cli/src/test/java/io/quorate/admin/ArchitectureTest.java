@@ -11,7 +11,6 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.quorate.raftqueue.api.cluster.Release;
-import io.quorate.raftqueue.settings.FormerName;
 import io.quorate.raftqueue.settings.ValueType;
 import io.quorate.raftqueue.settings.ValueTypes;
 import io.quorate.raftqueue.system.TextFile;
@@ -57,9 +56,7 @@ class ArchitectureTest {
                                   JavaClass.Predicates.belongToAnyOf(
                                       ValueType.class, ValueTypes.class))
                               // reads the user's own files
-                              .or(JavaClass.Predicates.belongToAnyOf(TextFile.class))
-                              // a table of old names, which tells nothing about a cluster
-                              .or(JavaClass.Predicates.belongToAnyOf(FormerName.class)))))
+                              .or(JavaClass.Predicates.belongToAnyOf(TextFile.class)))))
           .because(
               "every client of the published API must be able to do what the command line does;"
                   + " only the key of a cluster is made before there is an API, and the version is"

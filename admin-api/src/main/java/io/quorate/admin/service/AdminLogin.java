@@ -21,7 +21,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -66,18 +65,6 @@ public final class AdminLogin {
 
   /** Before a token (RFC 6750). */
   private static final String BEARER = "Bearer ";
-
-  private static final String NO_CREDENTIALS =
-      "expected a user and a password, a certificate, or an operator key";
-
-  /** All calls of the clients from before release 0.1.0, which send no credentials. */
-  private static final Set<String> CALLS_BEFORE_LOGINS =
-      Set.of(
-          "ClusterService/GetStatus",
-          "QueueService/ListQueues",
-          "QueueService/GetQueue",
-          "ShardService/ListShards",
-          "ShardService/TransferLeader");
 
   /** A call can wait twice for this time, because {@link Admission} repeats its login. */
   private static final long CATCH_UP_MS = 1_000;
@@ -151,17 +138,17 @@ public final class AdminLogin {
               client, call, "invalid operator key: expected the key of this node, on its machine");
     }
     String[] login = login(header);
-    boolean isAnonymous = !client.isNamed() && CALLS_BEFORE_LOGINS.contains(call);
-    if (!isAnonymous && login == null && client.certified() == null) {
-      return refuse(client, call, NO_CREDENTIALS);
+    if (login == null && client.certified() == null) {
+      return refuse(
+          client, call, "expected a user and a password, a certificate, or an operator key");
     }
-    Supplier<CompletableFuture<UserDefinition>> lookUp =
-        () -> isAnonymous ? findAnonymous(client, call) : find(client, call, login);
     long version = broker.catalog().accessVersion(); // first: the user is as new, or newer
-    CompletableFuture<UserDefinition> known = lookUp.get();
+    CompletableFuture<UserDefinition> known = find(client, call, login);
     return known
         .thenCompose(user -> catchUp(operation))
-        .thenCompose(latest -> broker.catalog().accessVersion() == version ? known : lookUp.get());
+        .thenCompose(
+            latest ->
+                broker.catalog().accessVersion() == version ? known : find(client, call, login));
   }
 
   private CompletableFuture<Void> catchUp(Operation operation) {
@@ -173,20 +160,6 @@ public final class AdminLogin {
               .handle((current, error) -> null);
       case NONE -> CompletableFuture.completedFuture(null);
     };
-  }
-
-  private CompletableFuture<UserDefinition> findAnonymous(Client client, String call) {
-    String name = settings.get(AdminSettings.ANONYMOUS_USER);
-    UserDefinition user =
-        name.isEmpty() || isElsewhere(name, client) ? null : broker.catalog().user(name);
-    if (user != null) {
-      return CompletableFuture.completedFuture(user);
-    }
-    return refuseUnknown(
-        client,
-        call,
-        NO_CREDENTIALS + "; a client that cannot log in needs the setting admin.anonymous-user",
-        name.isEmpty() || hasUsers.getAsBoolean());
   }
 
   /**

@@ -79,16 +79,6 @@ public final class AdminSettings {
           "Users that may use the command line, the HTTP API and the console only from the "
               + "node's own machine.");
 
-  public static final Setting<String> ANONYMOUS_USER =
-      GROUP.declare(
-          "admin.anonymous-user",
-          ValueTypes.text("a user name, or nothing", ".{0,255}"),
-          "",
-          "User whose rights a gRPC call without credentials gets. The setting is for early"
-              + " admin clients, which cannot log in. It permits only the five"
-              + " calls that those clients know. Everyone who reaches admin.port can then make"
-              + " these calls, unless the user is in admin.loopback-users.");
-
   public static final Setting<String> CERTIFICATE_LOGIN =
       GROUP.declare(
           "admin.certificate-login",

@@ -19,7 +19,6 @@ import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueMove;
 import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.api.cluster.Release;
-import io.quorate.raftqueue.settings.FormerName;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -279,10 +278,6 @@ public final class ClusterSummary {
       Shard group, Set<Integer> silent, GetStatusResponse.Builder response, List<Problem> named) {
     if (group.getId() == GroupViews.CATALOG && group.hasLeader()) {
       response.setCatalogLeader(group.getLeader());
-      for (String former : FormerName.formerNames(FormerName.Kind.STATUS_FIELD, "catalog_leader")) {
-        response.setField(
-            GetStatusResponse.getDescriptor().findFieldByName(former), group.getLeader());
-      }
     }
     List<Integer> missing =
         group.getReplicasList().stream()

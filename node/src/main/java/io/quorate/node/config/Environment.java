@@ -3,9 +3,8 @@ package io.quorate.node.config;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.Suggestions;
 import java.nio.file.Path;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -22,51 +21,59 @@ final class Environment {
 
   private Environment() {}
 
-  /** Kubernetes sets QUORATE_ADMIN_PORT=tcp://10.0.0.1:7671 for a service quorate-admin. */
+  /**
+   * For a service quorate-admin, Kubernetes sets QUORATE_ADMIN_PORT=tcp://10.0.0.1:7671, and
+   * variables such as QUORATE_ADMIN_SERVICE_HOST and QUORATE_ADMIN_PORT_7671_TCP_PORT.
+   */
   private static boolean isServiceLink(String variable, String value) {
-    return variable.contains("_PORT") && value.matches("(tcp|udp|sctp)://.*");
+    return variable.matches(".*_(SERVICE_(HOST|PORT.*)|PORT_\\d+_(TCP|UDP|SCTP).*)")
+        || (variable.endsWith("_PORT") && value.matches("(tcp|udp|sctp)://.*"));
   }
 
-  /**
-   * Reads all settings. A variable that looks like a misspelled setting is a problem. Other unknown
-   * variables are ignored: scripts use this prefix too, and Kubernetes sets such variables for each
-   * service ({@code QUORATE_PORT_5672_TCP}).
-   */
+  /** Reads all settings. */
   static void read(Map<String, String> environment, Configuration.Builder builder) {
-    Map<String, Setting<?>> byVariable =
-        Settings.all().stream().collect(Collectors.toMap(Setting::environmentName, s -> s));
+    Map<String, Setting<?>> byName =
+        Settings.all().stream()
+            .collect(Collectors.toMap(s -> s.environmentName().substring(PREFIX.length()), s -> s));
     if (environment.containsKey(AOT_CACHE)) {
       builder.addFile(Path.of(environment.get(AOT_CACHE)));
-    }
-    Set<String> formerVariables = new HashSet<>();
-    for (Setting<?> former : Settings.former()) { // first, so that a current name overrides it
-      String variable = former.environmentName();
-      formerVariables.add(variable);
-      if (environment.containsKey(variable)) {
-        builder.set(former.name(), environment.get(variable), "environment variable " + variable);
-      }
     }
     for (Map.Entry<String, String> entry : new TreeMap<>(environment).entrySet()) {
       String variable = entry.getKey();
       if (!variable.startsWith(PREFIX)
           || SCRIPT_VARIABLES.contains(variable)
-          || formerVariables.contains(variable)
           || isServiceLink(variable, entry.getValue())) {
         continue;
       }
-      Setting<?> setting = byVariable.get(variable);
+      String name = variable.substring(PREFIX.length());
+      Setting<?> setting = byName.get(name);
       if (setting != null) {
         builder.set(setting, entry.getValue(), "environment variable " + variable);
       } else {
-        List<String> suffixes =
-            byVariable.keySet().stream().map(name -> name.substring(PREFIX.length())).toList();
-        Suggestions.nearest(variable.substring(PREFIX.length()), suffixes)
-            .ifPresent(
-                near ->
-                    builder.problem(
-                        "environment variable %s: unknown setting. Did you mean '%s%s'?"
-                            .formatted(variable, PREFIX, near)));
+        reportUnknown(name, byName.keySet(), builder);
       }
     }
+  }
+
+  /**
+   * Only a misspelled setting ends the start, because the scripts of users have this prefix too. A
+   * name that merely resembles a setting gets a warning.
+   */
+  private static void reportUnknown(String name, Set<String> known, Configuration.Builder builder) {
+    String source = "environment variable " + PREFIX + name;
+    Optional<String> near = Suggestions.nearest(name, known);
+    if (near.isPresent()) {
+      builder.problem(source + ": unknown setting. Did you mean '" + PREFIX + near.get() + "'?");
+    } else if (known.stream().anyMatch(one -> hasSameFirstOrLastWord(name, one))) {
+      builder.warn(
+          source + " has no effect: expected one of the settings of 'quorate-node --help-config'");
+    }
+  }
+
+  /** A name of one word, like the command line's QUORATE_USER, resembles no setting. */
+  private static boolean hasSameFirstOrLastWord(String name, String setting) {
+    return name.contains("_")
+        && (setting.startsWith(name.substring(0, name.indexOf('_') + 1))
+            || setting.endsWith(name.substring(name.lastIndexOf('_'))));
   }
 }

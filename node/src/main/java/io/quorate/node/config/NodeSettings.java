@@ -234,14 +234,6 @@ public final class NodeSettings {
           ValueTypes.duration(Duration.ofMillis(100), Duration.ofMinutes(10)),
           "5s",
           "How often the node updates the metrics of queues.");
-  public static final Setting<String> METRICS_FORMER_LABELS =
-      GROUP.declare(
-          "metrics.former-labels",
-          ValueTypes.oneOf("false", "true"),
-          "false",
-          "Whether metrics have their former labels, for old dashboards. With true, the label"
-              + " shard has the value metadata instead of catalog, and quorate_node_reachable"
-              + " repeats its label node as peer.");
   public static final Setting<String> LOG_LEVEL =
       GROUP.declare(
           "log.level",

@@ -1,6 +1,5 @@
 package io.quorate.node.config;
 
-import io.quorate.raftqueue.settings.FormerName;
 import io.quorate.raftqueue.settings.Setting;
 
 /** The reference of all settings, for the terminal and for docs/configuration.md. */
@@ -27,8 +26,6 @@ public final class Reference {
         out.append((setting.name() + " = " + setting.defaultText()).strip()).append('\n');
         wrap(out, setting.documentation());
         wrap(out, "Value: " + setting.type().description() + ".");
-        FormerName.formerNames(FormerName.Kind.SETTING, setting.name())
-            .forEach(former -> wrap(out, "Former name: " + former + "."));
       }
     }
     return out.toString();
@@ -54,7 +51,7 @@ public final class Reference {
         4. flags: `--amqp-port 5672`, or `--set amqp.port=5672`.
 
         With an unknown setting or an invalid value, the node does not start: it prints the expected values and exits with code 2.
-        An environment variable that begins with `QUORATE_` counts as an unknown setting only if its name is close to the name of a setting. Other such variables are ignored.
+        An environment variable that begins with `QUORATE_` counts as an unknown setting only if its name is close to the name of a setting. Other such variables have no effect, and the node warns of one that begins or ends with the same word as a setting does.
 
         Write sizes as `65536`, `512KiB`, `64MiB` or `1GiB`, and times as `300ms`, `10s` or `5m`. A changed setting takes effect when the node restarts, and [some also without a restart](operations.md#change-a-setting).
         `quorate-node --help-config` prints this reference, and the [glossary](glossary.md) explains words such as *shard*.
@@ -87,20 +84,6 @@ public final class Reference {
                     withoutFormat(setting.type().description()).replace("|", "\\|"),
                     setting.documentation().replace("|", "\\|")));
       }
-    }
-    out.append(
-        """
-
-        ## Former names
-
-        The former names of renamed settings still work in files, environment variables and flags. A configuration file that has both the former and the current name of one setting is refused.
-        If environment variables with both names are set, the variable with the current name wins.
-
-        | Former name | Setting |
-        |---|---|
-        """);
-    for (FormerName row : FormerName.of(FormerName.Kind.SETTING)) {
-      out.append("| `%s` | `%s` |\n".formatted(row.former(), row.current()));
     }
     return out.toString();
   }

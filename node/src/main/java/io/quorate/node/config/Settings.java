@@ -15,7 +15,6 @@ import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.limits.LimitSettings;
 import io.quorate.raftqueue.link.LinkSettings;
 import io.quorate.raftqueue.queue.storage.PagingSettings;
-import io.quorate.raftqueue.settings.FormerName;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.shard.ShardSettings;
 import io.quorate.stomp.StompSettings;
@@ -88,24 +87,8 @@ public final class Settings {
     return ALL;
   }
 
-  /** The setting that has this name or had it in an earlier release, or null. */
+  /** The setting that has this name, or null. */
   public static @Nullable Setting<?> named(String name) {
-    String current = FormerName.currentName(FormerName.Kind.SETTING, name);
-    return ALL.stream().filter(setting -> setting.name().equals(current)).findFirst().orElse(null);
-  }
-
-  /** The renamed settings under their former names, for their environment variables and flags. */
-  public static List<Setting<?>> former() {
-    return ALL.stream()
-        .<Setting<?>>flatMap(
-            setting ->
-                FormerName.formerNames(FormerName.Kind.SETTING, setting.name()).stream()
-                    .map(name -> withName(setting, name)))
-        .toList();
-  }
-
-  private static <T> Setting<T> withName(Setting<T> setting, String name) {
-    return new Setting<>(
-        name, setting.type(), setting.defaultText(), setting.documentation(), setting.secret());
+    return ALL.stream().filter(setting -> setting.name().equals(name)).findFirst().orElse(null);
   }
 }

@@ -88,18 +88,17 @@ public final class NodeMetrics implements AutoCloseable {
   }
 
   /**
-   * All metrics, with their former names and RabbitMQ's names too.
+   * All metrics, with RabbitMQ's names too.
    *
-   * @param hasFormerLabels the setting {@code metrics.former-labels}
    * @param isPerObject the setting {@code metrics.per-object}
    */
-  public Page page(RabbitMqMetrics rabbitMq, boolean hasFormerLabels, boolean isPerObject) {
+  public Page page(RabbitMqMetrics rabbitMq, boolean isPerObject) {
     scrapedUntilNanos = System.nanoTime() + SCRAPE_PAUSE.toNanos();
     Page page =
         page(
             own ->
                 Stream.concat(
-                        FormerMetrics.addTo(own, hasFormerLabels).stream(),
+                        own.stream(),
                         (isPerObject ? rabbitMq.perObject(own) : rabbitMq.aggregated(own)).stream())
                     .toList());
     return isPerObject ? withQueues(page, EachQueueMetrics::perObject) : page;

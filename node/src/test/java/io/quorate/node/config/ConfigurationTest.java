@@ -75,15 +75,38 @@ class ConfigurationTest {
         .containsExactly(
             "environment variable QUORATE_AMQP_PROT: unknown setting. Did you mean"
                 + " 'QUORATE_AMQP_PORT'?");
-    load(
-        Map.of(
-            "QUORATE_HEAP", "1g",
-            "QUORATE_REQUIRE_TOOLS", "1",
-            "QUORATE_PORT_5672_TCP_ADDR", "10.0.0.1",
-            "QUORATE_ADMIN_PORT", "tcp://10.0.0.1:7671",
-            "QUORATE_MQ_PORT", "tcp://10.0.0.1:5672",
-            "QUORATE_SERVICE_HOST", "10.0.0.1"),
-        Map.of());
+    Configuration loaded =
+        load(
+            Map.of(
+                "QUORATE_HEAP", "1g",
+                "QUORATE_USER", "ann",
+                "QUORATE_ADMIN", "10.0.0.1:7671",
+                "QUORATE_ADMIN_SERVICE_PORT_GRPC", "7671",
+                "QUORATE_REQUIRE_TOOLS", "1",
+                "QUORATE_PORT_5672_TCP_PORT", "5672",
+                "QUORATE_ADMIN_PORT", "tcp://10.0.0.1:7671",
+                "QUORATE_MQ_PORT", "tcp://10.0.0.1:5672",
+                "QUORATE_SERVICE_HOST", "10.0.0.1"),
+            Map.of());
+    assertThat(loaded.warnings()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "QUORATE_STORE_DISK_FREE_LIMIT",
+    "QUORATE_STORE_PAGE_CHECK_RATE",
+    "QUORATE_SHARD_CROWD",
+    "QUORATE_ADMIN_ANONYMOUS_USER"
+  })
+  void aVariableThatResemblesASettingGetsAWarning(String variable) throws Exception {
+    Configuration loaded = load(Map.of(variable, "hunter2"), Map.of());
+
+    assertThat(loaded.describe()).isEmpty();
+    assertThat(loaded.warnings())
+        .singleElement()
+        .asString()
+        .startsWith("environment variable " + variable + " has no effect")
+        .doesNotContain("hunter2");
   }
 
   @ParameterizedTest

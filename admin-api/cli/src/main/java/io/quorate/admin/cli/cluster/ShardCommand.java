@@ -11,7 +11,6 @@ import io.quorate.admin.v1.Shard;
 import io.quorate.admin.v1.ShardServiceGrpc;
 import io.quorate.admin.v1.TransferLeaderRequest;
 import io.quorate.admin.v1.TransferLeaderResponse;
-import io.quorate.raftqueue.settings.FormerName;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -83,7 +82,7 @@ public final class ShardCommand extends CommandGroup {
   }
 
   private int number(String shard) {
-    if (FormerName.currentName(FormerName.Kind.GROUP, shard).equals(CATALOG_NAME)) {
+    if (shard.equals(CATALOG_NAME)) {
       return CATALOG;
     }
     try {
