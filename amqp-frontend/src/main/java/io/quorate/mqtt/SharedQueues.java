@@ -74,9 +74,7 @@ final class SharedQueues {
     return declared.thenCompose(queue -> bind(binding(filter)).thenApply(done -> queue));
   }
 
-  /**
-   * Releases before 0.4.0 bound without options, so that the binding routes more than its filter.
-   */
+  /** Old data can have the binding without options, which routes more than its filter. */
   private CompletableFuture<Boolean> bind(BindingDefinition binding) {
     BindingDefinition former =
         new BindingDefinition(
