@@ -226,7 +226,7 @@ export interface ClusterHealth {
   health: string
   problems: string[]
   notices?: string[]
-  named_problems?: { kind: string; severity?: Severity; text: string; failure: boolean }[]
+  named_problems: { kind: string; severity: Severity; text: string }[]
   disks?: { node: number; seconds_until_full?: number; queues: { vhost: string; name: string; bytes: number; bytes_per_second: number }[] }[]
   nodes_to_lose: number
   nodes: { id: number; name: string; reachable: boolean; state: string; version: string }[]

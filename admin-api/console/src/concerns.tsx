@@ -22,12 +22,8 @@ const capitalize = (text: string) => text[0].toUpperCase() + text.slice(1)
 
 export const worstFirst = (concerns: Concern[]) => [...concerns].sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
 
-/** Behind a load balancer, a node of an earlier release may reply without severities. */
-const named = (cluster: ClusterHealth | undefined) =>
-  (cluster?.named_problems ?? []).map((one) => ({ ...one, severity: one.severity ?? (one.failure ? 'degraded' : 'warning') }))
-
 export function clusterConcerns(cluster: ClusterHealth | undefined): Concern[] {
-  const known = named(cluster)
+  const known = cluster?.named_problems ?? []
   // a change of the nodes that is under way has no kind
   const changes = (cluster?.problems ?? []).filter((text) => !known.some((one) => one.text === text)).map((text) => ({ kind: '', severity: 'warning' as const, text }))
   return [...known.filter((one) => one.severity !== 'info'), ...changes].map(({ kind, severity, text }) => {
@@ -47,7 +43,7 @@ export const Concerns = ({ items, children }: { items: Concern[]; children?: Com
 
 /** Problems that are only information. */
 export const Notices = ({ cluster }: { cluster: ClusterHealth | undefined }) => (
-  <>{named(cluster).filter((one) => one.severity === 'info').map((one) => <p class="quiet" key={one.text}>Notice: {one.text}</p>)}</>
+  <>{cluster?.named_problems.filter((one) => one.severity === 'info').map((one) => <p class="quiet" key={one.text}>Notice: {one.text}</p>)}</>
 )
 
 function sentence({ health, nodes, nodes_to_lose: spare }: ClusterHealth) {

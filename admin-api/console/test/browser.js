@@ -25,7 +25,7 @@ await check('overview')
 
 // ---- a filling disk: the real one is too large to fill, so the reply of the node gets a warning
 const filler = { vhost: '/', name: '<b>orders</b>', bytes: 3 * 2 ** 30, bytes_per_second: 2 ** 20 }
-const filling = { kind: 'disk_filling', text: `the disk of node 1 will be full: queue '${filler.name}'`, failure: false }
+const filling = { kind: 'disk_filling', severity: 'warning', text: `the disk of node 1 will be full: queue '${filler.name}'` }
 const healthy = await api('GET', 'quorate/v1/cluster')
 const disks = [{ node: 1, seconds_until_full: 600, queues: [filler] }, { node: 2, queues: [filler] }]
 await page.route('**/api/quorate/v1/cluster', (route) => route.fulfill({ json: { ...healthy, notices: [filling.text], named_problems: [filling], disks } }))
