@@ -11,6 +11,7 @@ import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.legacy.StoreMigration;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.raft.ratis.GroupFounder;
+import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +19,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * Keeps a node from starting empty on a data directory with files that it does not understand. They
@@ -144,11 +144,6 @@ final class DataContents {
   }
 
   private static List<Path> list(Path directory) throws IOException {
-    if (!Files.isDirectory(directory)) {
-      return List.of();
-    }
-    try (Stream<Path> paths = Files.list(directory)) {
-      return paths.sorted().toList();
-    }
+    return Files.isDirectory(directory) ? DurableFiles.list(directory) : List.of();
   }
 }

@@ -3,8 +3,6 @@ package io.quorate.node;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.quorate.admin.BoundedServerChannel;
-import io.quorate.admin.http.HttpSettings;
-import io.quorate.admin.service.AdminSettings;
 import io.quorate.bridge.run.BridgeService;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.MonitoringSettings;
@@ -16,9 +14,9 @@ import io.quorate.frontend.message.DeathHeaders;
 import io.quorate.frontend.server.FrontendServer;
 import io.quorate.frontend.transform.Transformation;
 import io.quorate.logins.Backends;
-import io.quorate.mqtt.MqttSettings;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;
+import io.quorate.node.config.Port;
 import io.quorate.node.http.HttpServer;
 import io.quorate.node.http.PageWorker;
 import io.quorate.node.lifecycle.DataDirectory;
@@ -48,10 +46,7 @@ import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.health.Watchdog;
 import io.quorate.raftqueue.cluster.peer.Members;
 import io.quorate.raftqueue.legacy.StoreMigration;
-import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.tls.ServerTls;
-import io.quorate.stomp.StompSettings;
-import io.quorate.streams.StreamClientSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -61,7 +56,6 @@ import java.util.Deque;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -191,25 +185,7 @@ final class NodeAssembly implements AutoCloseable {
     PortsFile.delete(settings);
     ClusterMember.checkRelease(clusterData(data));
     AddressCheck.run(settings, data.node(), Members.read(clusterData(data)));
-    boolean allowsPlain = AmqpSettings.allowsPlain(settings.settings());
-    new PortCheck()
-        .add(raftSetting(), settings.raftHost(), settings.thisNode().raftPort())
-        .add("amqp.port", settings.amqpHost(), allowsPlain ? settings.get(AmqpSettings.PORT) : 0)
-        .add("amqp.tls-port", settings.amqpHost(), tlsPort(AmqpSettings.TLS_PORT))
-        .add("mqtt.port", settings.amqpHost(), settings.get(MqttSettings.PORT))
-        .add("mqtt.tls-port", settings.amqpHost(), tlsPort(MqttSettings.TLS_PORT))
-        .add("mqtt.websocket-port", settings.amqpHost(), settings.get(MqttSettings.WEBSOCKET_PORT))
-        .add("stream.port", settings.amqpHost(), settings.get(StreamClientSettings.PORT))
-        .add("stream.tls-port", settings.amqpHost(), tlsPort(StreamClientSettings.TLS_PORT))
-        .add("stomp.port", settings.amqpHost(), settings.get(StompSettings.PORT))
-        .add("stomp.tls-port", settings.amqpHost(), tlsPort(StompSettings.TLS_PORT))
-        .add(
-            "stomp.websocket-port", settings.amqpHost(), settings.get(StompSettings.WEBSOCKET_PORT))
-        .add("admin.port", host, settings.get(AdminSettings.PORT))
-        .add("http.port", host, settings.get(NodeSettings.HTTP_PORT))
-        .add("api.port", host, settings.get(HttpSettings.PORT))
-        .add("api.plain-port", host, settings.get(HttpSettings.PLAIN_PORT))
-        .run();
+    PortCheck.run(Port.all(settings));
 
     ServerTls tls = NodeKeys.open(settings);
     RestoreSign sign = showRestore();
@@ -309,16 +285,7 @@ final class NodeAssembly implements AutoCloseable {
       amqpPort = amqp.port();
       running.setConnections(amqp);
       member.onTurningClientsAway(amqp::turnAway);
-      addListener(running, "amqp", allowsPlain ? amqpPort : 0);
-      addListener(running, "amqp/ssl", tlsPort(AmqpSettings.TLS_PORT));
-      addListener(running, "mqtt", settings.get(MqttSettings.PORT));
-      addListener(running, "mqtt/ssl", tlsPort(MqttSettings.TLS_PORT));
-      addListener(running, "http/web-mqtt", settings.get(MqttSettings.WEBSOCKET_PORT));
-      addListener(running, "stream", settings.get(StreamClientSettings.PORT));
-      addListener(running, "stream/ssl", tlsPort(StreamClientSettings.TLS_PORT));
-      addListener(running, "stomp", settings.get(StompSettings.PORT));
-      addListener(running, "stomp/ssl", tlsPort(StompSettings.TLS_PORT));
-      addListener(running, "http/web-stomp", settings.get(StompSettings.WEBSOCKET_PORT));
+      addClientListeners(running);
       health.serving();
       PortsFile.write(settings, running, this::adminPort, data.path());
       // Testcontainers waits for the first words, which are RabbitMQ's.
@@ -331,15 +298,6 @@ final class NodeAssembly implements AutoCloseable {
           host,
           httpPort);
     }
-  }
-
-  /** The setting that has the port for Raft. */
-  private String raftSetting() {
-    return Stream.of(NodeSettings.CLUSTER_NODES, NodeSettings.CLUSTER_ADDRESS)
-        .filter(settings::isSet)
-        .map(Setting::name)
-        .findFirst()
-        .orElse(NodeSettings.RAFT_PORT.name());
   }
 
   private String name(int node) {
@@ -358,18 +316,17 @@ final class NodeAssembly implements AutoCloseable {
     return running;
   }
 
-  /**
-   * @param port for clients; 0 if it is not open
-   */
-  private void addListener(RunningNode running, String protocol, int port) {
-    if (port > 0) {
-      running.addListener(protocol, settings.amqpHost(), port);
-    }
-  }
-
-  /** 0 without a certificate. */
-  private int tlsPort(Setting<Integer> setting) {
-    return settings.get(NodeSettings.TLS_CERTIFICATE).isEmpty() ? 0 : settings.get(setting);
+  private void addClientListeners(RunningNode running) {
+    boolean allowsPlain = AmqpSettings.allowsPlain(settings.settings());
+    Port.forClients(settings)
+        .forEach(
+            (protocol, port) -> {
+              // With amqp.port = 0, the system has chosen the number.
+              int number = allowsPlain && protocol.equals("amqp") ? amqpPort : port.number();
+              if (number > 0) {
+                running.addListener(protocol, port.host(), number);
+              }
+            });
   }
 
   /** Returns null unless this node restores a backup for several nodes. */

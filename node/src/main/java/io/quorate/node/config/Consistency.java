@@ -1,7 +1,5 @@
 package io.quorate.node.config;
 
-import io.quorate.admin.http.HttpSettings;
-import io.quorate.admin.service.AdminSettings;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.mqtt.MqttSettings;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
@@ -22,7 +20,9 @@ final class Consistency {
   static List<String> problems(Configuration configuration) {
     List<String> problems = new ArrayList<>();
     checkNodes(configuration, problems);
-    checkPorts(configuration, problems);
+    if (problems.isEmpty()) {
+      checkPorts(configuration, problems);
+    }
     if (configuration.get(NodeSettings.TLS_CERTIFICATE).isEmpty()
         != configuration.get(NodeSettings.TLS_KEY).isEmpty()) {
       problems.add("tls.certificate and tls.key belong together: expected both or none");
@@ -122,37 +122,15 @@ final class Consistency {
   }
 
   private static void checkPorts(Configuration configuration, List<String> problems) {
-    if (problems.isEmpty()) {
-      Map<Integer, String> users = new HashMap<>();
-      claim(users, configuration.thisNode().raftPort(), "Raft", problems);
-      if (AmqpSettings.allowsPlain(configuration.settings())) {
-        claim(users, configuration.get(AmqpSettings.PORT), "amqp.port", problems);
+    Map<Integer, String> settings = new HashMap<>();
+    for (Port port : Port.all(configuration)) {
+      String other =
+          port.number() == 0 ? null : settings.putIfAbsent(port.number(), port.setting());
+      if (other != null) {
+        problems.add(
+            "%s and %s have the same port %d: expected different ports"
+                .formatted(other, port.setting(), port.number()));
       }
-      claim(users, configuration.get(MqttSettings.WEBSOCKET_PORT), "mqtt.websocket-port", problems);
-      claim(users, configuration.get(MqttSettings.PORT), "mqtt.port", problems);
-      claim(users, configuration.get(StreamClientSettings.PORT), "stream.port", problems);
-      claim(users, configuration.get(StompSettings.PORT), "stomp.port", problems);
-      claim(
-          users, configuration.get(StompSettings.WEBSOCKET_PORT), "stomp.websocket-port", problems);
-      if (!configuration.get(NodeSettings.TLS_CERTIFICATE).isEmpty()) {
-        claim(users, configuration.get(AmqpSettings.TLS_PORT), "amqp.tls-port", problems);
-        claim(users, configuration.get(MqttSettings.TLS_PORT), "mqtt.tls-port", problems);
-        claim(users, configuration.get(StreamClientSettings.TLS_PORT), "stream.tls-port", problems);
-        claim(users, configuration.get(StompSettings.TLS_PORT), "stomp.tls-port", problems);
-      }
-      claim(users, configuration.get(AdminSettings.PORT), "admin.port", problems);
-      claim(users, configuration.get(NodeSettings.HTTP_PORT), "http.port", problems);
-      claim(users, configuration.get(HttpSettings.PORT), "api.port", problems);
-      claim(users, configuration.get(HttpSettings.PLAIN_PORT), "api.plain-port", problems);
-    }
-  }
-
-  private static void claim(
-      Map<Integer, String> users, int port, String user, List<String> problems) {
-    String other = port == 0 ? null : users.putIfAbsent(port, user);
-    if (other != null) {
-      problems.add(
-          "%s and %s have the same port %d: expected different ports".formatted(other, user, port));
     }
   }
 }

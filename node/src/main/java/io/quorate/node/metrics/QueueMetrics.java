@@ -13,6 +13,7 @@ import io.quorate.raftqueue.api.problems.QueueProblem;
 import io.quorate.raftqueue.api.problems.QueueProblems;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.system.PlainText;
+import io.quorate.raftqueue.thread.DaemonThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -81,12 +82,7 @@ public final class QueueMetrics implements AutoCloseable {
   private volatile QueueStats totals = QueueStats.EMPTY;
   private volatile int queues;
   private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(
-          task -> {
-            Thread thread = new Thread(task, "queue-metrics");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("queue-metrics"));
 
   /** Used by the timer's thread only. */
   private Map<Long, QueueDefinition> reported = Map.of();

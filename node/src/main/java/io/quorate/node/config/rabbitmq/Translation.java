@@ -54,11 +54,6 @@ public final class Translation {
     return all;
   }
 
-  /** One line for each reason not to start. */
-  public List<String> problems() {
-    return List.copyOf(problems);
-  }
-
   /** The reasons not to start that remain with the values that the node has. */
   public List<String> problems(Predicate<Value> isInEffect) {
     return problems.stream()
