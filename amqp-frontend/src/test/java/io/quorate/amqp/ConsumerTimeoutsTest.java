@@ -1,23 +1,35 @@
 package io.quorate.amqp;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.Delivery;
+import io.quorate.frontend.core.consuming.Timeouts;
+import io.quorate.mqtt.RawMqttClient;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.stomp.RawStompClient;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.slf4j.LoggerFactory;
 
 /** How each kind of client learns that it has kept a message for too long. */
 @Tag("amqp")
@@ -125,6 +137,46 @@ class ConsumerTimeoutsTest extends ChannelFixture {
     jobs.take();
     worker.basicCancel(tag);
     assertClosedAndRequeued(worker);
+  }
+
+  @Test
+  void the_log_names_the_queue_the_client_and_the_time() throws Exception {
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.list = new CopyOnWriteArrayList<>();
+    log.start();
+    Logger logger = (Logger) LoggerFactory.getLogger(Timeouts.class);
+    logger.addAppender(log);
+    logger.setLevel(Level.WARN);
+    try {
+      String tag = consume(connection.createChannel());
+      cancels.take();
+      assertThat(log.list)
+          .map(ILoggingEvent::getFormattedMessage)
+          .filteredOn(line -> line.contains(queue))
+          .singleElement(STRING)
+          .contains("consumer timeout", "127.0.0.1", tag, "within 500 ms");
+    } finally {
+      logger.detachAppender(log);
+      logger.setLevel(null);
+    }
+  }
+
+  @Test
+  void an_mqtt_client_loses_its_connection() throws Exception {
+    Map<String, Object> timeout = Map.of("consumer-timeout", 500L);
+    broker.changeCatalog(
+        new CatalogChange.PutPolicy(
+            new PolicyDefinition("/", queue, false, "mqtt.*" + queue, "queues", 0, timeout)));
+    try (RawMqttClient worker = new RawMqttClient(broker.port(), true)) {
+      worker.connect(queue, false, 0);
+      worker.subscribe(queue, 1);
+      worker.next();
+      worker.publish(0b0010, queue, 1, "job");
+      assertThat(List.of(worker.next(), worker.next())).anyMatch(got -> got.startsWith("PUBLISH"));
+      assertThat(worker.next()).startsWith("DISCONNECT 98"); // administrative action
+    } finally {
+      broker.changeCatalog(new CatalogChange.DeletePolicy("/", queue, false));
+    }
   }
 
   @Test
