@@ -65,15 +65,26 @@ public record RetryPauses(Type type, long minMs, long maxMs, double multiplier, 
   }
 
   /**
+   * The number of a message's pause. Linear pauses grow with its attempts, as in RabbitMQ.
+   * Exponential ones grow with each requeue that they follow, even if it uses up no attempt.
+   */
+  public long numberOf(long attempts, long requeues) {
+    if (multiplier <= 1 || type == Type.FAILED) {
+      return attempts;
+    }
+    return type == Type.RETURNED ? requeues - attempts : requeues;
+  }
+
+  /**
    * The pause before a retry. The jitter lengthens it. Near the maximum there is no room for that,
    * so there the pauses spread below the maximum, but not below the minimum.
    *
-   * @param attempts how many the message has used up; none counts as one
+   * @param number as {@link #numberOf} gives it; 0 counts as 1
    * @param position of the message. With the queue it stands in for chance, so that every leader
    *     computes the same pause.
    */
-  public long lengthMs(long attempts, long queueId, long position) {
-    long retry = Math.max(1, attempts);
+  public long lengthMs(long number, long queueId, long position) {
+    long retry = Math.max(1, number);
     double nominal = minMs * (multiplier == 0 ? retry : StrictMath.pow(multiplier, retry - 1.0));
     double longest = Math.min(nominal * (1 + jitter), Math.min(maxMs, QueueArgument.MAX_MILLIS));
     double shortest = Math.min(longest, Math.max(minMs, longest / (1 + jitter)));

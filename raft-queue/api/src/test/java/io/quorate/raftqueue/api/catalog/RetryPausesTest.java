@@ -2,6 +2,7 @@ package io.quorate.raftqueue.api.catalog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.raftqueue.api.catalog.RetryPauses.Type;
 import java.math.BigDecimal;
 import java.util.HashMap;
 import java.util.List;
@@ -45,6 +46,14 @@ class RetryPausesTest {
     assertThat(firstFive(ofFailures("min", 5, "multiplier", 2, "jitter", 0)))
         .containsExactly(5L, 10L, 20L, 40L, 80L);
     assertSpread(ofFailures("min", 1_000, "jitter", 0.5), 9, 1_000, 1_500);
+  }
+
+  @Test
+  void onlyExponentialPausesGrowWithRequeuesThatUseUpNoAttempt() {
+    assertThat(new RetryPauses(Type.ALL, 5, 99, 0, 0).numberOf(2, 7)).isEqualTo(2);
+    assertThat(new RetryPauses(Type.ALL, 5, 99, 2, 0).numberOf(2, 7)).isEqualTo(7);
+    assertThat(new RetryPauses(Type.FAILED, 5, 99, 2, 0).numberOf(2, 7)).isEqualTo(2);
+    assertThat(new RetryPauses(Type.RETURNED, 5, 99, 2, 0).numberOf(2, 7)).isEqualTo(5);
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.quorate.log.v1.Cancellation;
 import io.quorate.log.v1.ContinueCancellations;
 import io.quorate.message.v1.Feedback;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.RetryPauses;
 import io.quorate.raftqueue.queue.Cancellations;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.messages.Attempts;
@@ -104,10 +105,9 @@ public final class Delays {
   public List<Long> retryTimes(List<Long> positions, Feedback feedback) {
     QueueState state = queue.state();
     QueueSettings rules = queue.settings();
+    RetryPauses pauses = rules.retryPauses();
     boolean hasOwnPause =
-        feedback.getRetryAtMs() == 0
-            && rules.retryPauses().follows(feedback.getFailed())
-            && canPause(rules);
+        feedback.getRetryAtMs() == 0 && pauses.follows(feedback.getFailed()) && canPause(rules);
     if ((!hasOwnPause && feedback.getDelayMs() == 0) || state == null) {
       return List.of();
     }
@@ -115,7 +115,9 @@ public final class Delays {
     List<Long> times = new ArrayList<>(positions.size());
     for (long position : positions) {
       int attempts = Attempts.usedAfter(state.messages(), position, feedback, rules);
-      long ownMs = hasOwnPause ? rules.retryPauses().lengthMs(attempts, queue.id(), position) : 0;
+      long number =
+          pauses.numberOf(attempts, Attempts.requeuesAfter(state.messages(), position, feedback));
+      long ownMs = hasOwnPause ? pauses.lengthMs(number, queue.id(), position) : 0;
       times.add(
           attempts > rules.deliveryLimit() ? 0 : fromMs + Math.max(ownMs, feedback.getDelayMs()));
     }

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.queue.leader.delays;
 
 import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.RetryPauses;
 import io.quorate.raftqueue.queue.leader.messages.Attempts;
 import io.quorate.raftqueue.queue.leader.turns.QueueContext;
 import io.quorate.raftqueue.queue.leader.turns.Turn;
@@ -88,7 +89,9 @@ public final class RetryDelays {
     }
     long readyAtMs = messages.value(Column.READY_AT, position);
     int attempts = Attempts.used(messages, position, settings);
-    long delayMs = settings.retryPauses().lengthMs(attempts, queue.id(), position);
+    RetryPauses pauses = settings.retryPauses();
+    long number = pauses.numberOf(attempts, messages.deliveryCount(position));
+    long delayMs = pauses.lengthMs(number, queue.id(), position);
     long nowMs = queue.clusterTimeMs();
     long shorterMs = fromMs + delayMs;
     if (shorterMs > nowMs) {

@@ -26,11 +26,16 @@ public final class Attempts {
   /** As {@link #used}, once a requeue with this feedback is applied. */
   public static int usedAfter(
       QueueMessages messages, long position, Feedback feedback, QueueSettings settings) {
-    int requeues = messages.deliveryCount(position) + (feedback.getIsUncounted() ? 0 : 1);
+    int requeues = requeuesAfter(messages, position, feedback);
     long failures = messages.value(Column.FAILURES, position) + (feedback.getFailed() ? 1 : 0);
     return settings.retryCounts() == RetryCounts.ALL
         ? requeues
         : (int) Math.min(requeues, failures);
+  }
+
+  /** The requeues of either kind, once one with this feedback is applied. */
+  public static int requeuesAfter(QueueMessages messages, long position, Feedback feedback) {
+    return messages.deliveryCount(position) + (feedback.getIsUncounted() ? 0 : 1);
   }
 
   /** The requeues that have used up no attempt. */
