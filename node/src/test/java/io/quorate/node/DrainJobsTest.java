@@ -128,6 +128,25 @@ class DrainJobsTest extends ThreeNodeFixture {
   }
 
   @Test
+  void aBacklogNamesTheDrainedNodeAsItsCause() throws Exception {
+    declare("invoices", Map.of(), numbers(1_100));
+    Worker staying = new Worker(connection, "invoices", 1);
+    staying.take();
+    quorate.succeed("node drain 2 --wait 60s");
+    new Worker(leaving, "invoices", 1);
+
+    awaitAsserted(
+        () -> {
+          for (int i = 0; i < 20; i++) {
+            channel.basicPublish("", "invoices", null, new byte[1]);
+          }
+          return assertThat(quorate.succeed("queue show invoices"))
+              .contains("Drained nodes have 1 of");
+        });
+    staying.channel.close();
+  }
+
+  @Test
   void aPlainWaitReturnsAndNamesTheJobsAndTheOption() throws Exception {
     declare("reports", Map.of(), numbers(1));
     leaving.createChannel().basicGet("reports", false);

@@ -187,7 +187,8 @@ public final class QueueRequests {
         waits.getAllowedMs(),
         waits.getAreLettersHeldUp(),
         new QueueWaits.Timeouts(
-            waits.getTimeouts(), waits.getTimeoutMs(), waits.getSinceTimeoutMs()));
+            waits.getTimeouts(), waits.getTimeoutMs(), waits.getSinceTimeoutMs()),
+        waits.getDrainedConsumers());
   }
 
   private static QueueStats.Dropped.Rates dropped(List<Double> byReason) {

@@ -13,7 +13,8 @@ enum Bottleneck {
   /** The consumers neither have a message of the queue nor take one. */
   NO_CREDIT,
   SINGLE_ACTIVE_CONSUMER,
-  MESSAGE_GROUPS;
+  MESSAGE_GROUPS,
+  DRAINED_NODE;
 
   /** A sample of a few seconds can miss some deliveries of a queue that uses its whole rate. */
   private static final double MOST_OF_RATE = 0.8;
@@ -30,6 +31,10 @@ enum Bottleneck {
       return CONSUMERS;
     } else if (stats.waits().retried() > stats.acked().perSecond()) {
       return RETRY_PAUSES;
+    } else if (!isAnyFree
+        && !settings.singleActiveConsumer()
+        && stats.waits().drainedConsumers() > 0) {
+      return DRAINED_NODE;
     } else if (!isAnyFree && stats.unacked() == 0 && stats.delivered().perSecond() == 0) {
       return NO_CREDIT;
     } else if (settings.singleActiveConsumer()) {
@@ -65,6 +70,9 @@ enum Bottleneck {
       case RETRY_PAUSES ->
           "Most deliveries end in a retry with a pause (%s): find out why the consumers fail."
               .formatted(Numbers.perSecond(stats.waits().retried()));
+      case DRAINED_NODE ->
+          "Drained nodes have %d of its %d consumers, which get no messages: run 'quorate node resume', or connect them to another node."
+              .formatted(stats.waits().drainedConsumers(), stats.consumers());
       case NO_CREDIT ->
           "The consumers have no message of this queue, and take none. They are busy with other"
               + " queues behind a shared prefetch, grant no credit, or do not read their"

@@ -10,6 +10,7 @@ package io.quorate.raftqueue.api.stats;
  * @param allowedMs the longest timeout of the consumers that have messages; 0 if none has a timeout
  * @param areLettersHeldUp whether no target has taken a dead letter for longer than a failover
  *     takes
+ * @param drainedConsumers those that get no messages because their nodes are drained
  */
 public record QueueWaits(
     double looping,
@@ -18,9 +19,10 @@ public record QueueWaits(
     long oldestDelayMs,
     long allowedMs,
     boolean areLettersHeldUp,
-    Timeouts timeouts) {
+    Timeouts timeouts,
+    int drainedConsumers) {
 
-  public static final QueueWaits NONE = new QueueWaits(0, 0, 0, 0, 0, false, Timeouts.NONE);
+  public static final QueueWaits NONE = new QueueWaits(0, 0, 0, 0, 0, false, Timeouts.NONE, 0);
 
   /**
    * The latest series of consumer timeouts.

@@ -31,6 +31,7 @@ class QueueRulesTest {
     long unacked;
     long letters;
     int consumers = 1;
+    int drainedConsumers;
     long freeCredit;
     double published;
     double acked;
@@ -74,7 +75,8 @@ class QueueRulesTest {
                   oldestDelayMs,
                   allowedMs,
                   letters > 0,
-                  timeouts));
+                  timeouts,
+                  drainedConsumers));
       QueueStats stats =
           new QueueStats(
               ready,
@@ -266,6 +268,15 @@ class QueueRulesTest {
     assertThat(inUse(5, 0, 0, 0).with(q -> q.oldestMs = HOUR).text())
         .startsWith("The oldest message is 60 min old.")
         .contains("behind a shared prefetch");
+  }
+
+  @Test
+  void consumersAreAtADrainedNode() {
+    Queue queue =
+        inUse(2_000, 1, 50, 0).with(q -> q.consumers = 2).with(q -> q.drainedConsumers = 1);
+
+    assertThat(queue.kinds()).containsExactly(Kind.HELD_BACK);
+    assertThat(queue.text()).contains("Drained nodes have 1 of its 2 consumers", "node resume");
   }
 
   @Test

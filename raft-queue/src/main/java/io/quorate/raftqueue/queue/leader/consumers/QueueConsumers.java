@@ -88,6 +88,13 @@ public final class QueueConsumers {
     consumers.forEach(one -> one.yields = anyYields && one.frontend().isDrained);
   }
 
+  /** How many get no messages because their nodes are drained. */
+  public int countYielding() {
+    return anyYields
+        ? (int) consumers.stream().filter(one -> one.yields && one.isActive()).count()
+        : 0;
+  }
+
   private void insert(Consumer consumer, long rank) {
     consumer.rank = rank;
     consumers.add(-Collections.binarySearch(consumers, consumer, ORDER) - 1, consumer);

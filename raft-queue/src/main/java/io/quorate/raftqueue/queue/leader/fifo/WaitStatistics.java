@@ -82,6 +82,7 @@ final class WaitStatistics {
         .setTimeouts(timeouts.count())
         .setTimeoutMs(timeouts.timeoutMs())
         .setSinceTimeoutMs(timeouts.agoMs())
+        .setDrainedConsumers(queue.consumers().countYielding())
         .build();
   }
 
