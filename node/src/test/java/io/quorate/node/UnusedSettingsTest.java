@@ -208,7 +208,7 @@ class UnusedSettingsTest extends ThreeNodeFixture {
                     "x-consumer-timeout", "60000")))
         .containsExactly(
             "max_length: queues have no such argument (did you mean x-max-length?)",
-            "x-consumer-timeout: its value is not an integer from 0 to 315360000000",
+            "x-consumer-timeout: its value is not an integer from 0 to 315360000000 (milliseconds)",
             "x-history-stream: only a policy can set history-stream",
             "x-mesage-ttl: queues have no such argument (did you mean x-message-ttl?)",
             "x-retries: queues have no such argument");

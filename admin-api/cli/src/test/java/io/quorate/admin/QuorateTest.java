@@ -291,7 +291,9 @@ class QuorateTest {
     assertThat(cluster.quorate("node", "remove", "1"))
         .isEqualTo(
             new Result(
-                1, "", "quorate: no other node is active: expected at least one that remains\n"));
+                1,
+                "",
+                "quorate: no other node is active: expected at least one that remains; 'quorate node resume' makes a drained node active again\n"));
     assertThat(cluster.quorate("node", "drain", "7").err())
         .isEqualTo("quorate: node 7 does not exist: expected one of [1, 2, 3]\n");
   }

@@ -140,7 +140,7 @@ public final class Maintenance {
         .noneMatch(other -> other.state() == Membership.State.ACTIVE)) {
       throw new RefusedException(
           Reason.PRECONDITION_FAILED,
-          "no other node is active: expected at least one that remains");
+          "no other node is active: expected at least one that remains; 'quorate node resume' makes a drained node active again");
     }
     Membership outcome = status.outcome(changed);
     List<Integer> kept = outcome.shardsOf(node.id());

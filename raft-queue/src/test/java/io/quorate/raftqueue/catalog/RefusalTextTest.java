@@ -133,8 +133,8 @@ class RefusalTextTest {
       delimiter = '|',
       textBlock =
           """
-          x-message-ttl | -1 | an integer from 0 to 315360000000
-          x-expires | 0 | an integer from 1 to 315360000000
+          x-message-ttl | -1 | an integer from 0 to 315360000000 (milliseconds)
+          x-expires | 0 | an integer from 1 to 315360000000 (milliseconds)
           x-max-priority | 256 | an integer from 0 to 255
           """)
   void queueArgumentsOutOfRange(String name, int value, String expected) {

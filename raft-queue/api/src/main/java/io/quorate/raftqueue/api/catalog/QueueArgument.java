@@ -136,6 +136,10 @@ public enum QueueArgument {
     static final Values INTEGER =
         new Values(Number.class, Long.MIN_VALUE, Long.MAX_VALUE, List.of(), "an integer");
 
+    private Values inMillis() {
+      return new Values(type, min, max, choices, text + " (milliseconds)");
+    }
+
     /** For the type {@code Double}: a value to six decimal places; null if it is invalid. */
     public @Nullable Double fraction(@Nullable Object value) {
       double fraction = fractionOf(value);
@@ -207,7 +211,7 @@ public enum QueueArgument {
 
   /** A policy can have any time, however long. */
   public Values validPolicyValues() {
-    return validValues.max() == MAX_MILLIS ? atLeast(validValues.min()) : validValues;
+    return validValues.max() == MAX_MILLIS ? atLeast(validValues.min()).inMillis() : validValues;
   }
 
   public Use use() {
@@ -387,7 +391,7 @@ public enum QueueArgument {
   }
 
   private static Values millis(long min) {
-    return range(min, MAX_MILLIS);
+    return range(min, MAX_MILLIS).inMillis();
   }
 
   private static Values range(long min, long max) {
