@@ -55,7 +55,7 @@ public record FitnessReport(
         Set.copyOf(sent.getGroupsSatOutList()),
         sent.getOnProbation(),
         sent.getIncarnation(),
-        sent.hasSteadyMs() ? sent.getSteadyMs() : LONG_STEADY_MS);
+        sent.getSteadyMs());
   }
 
   public NodeFitness toMessage() {

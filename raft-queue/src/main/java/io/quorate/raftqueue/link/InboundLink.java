@@ -122,9 +122,7 @@ public final class InboundLink implements FrontendRoute, LinkStream.Listener<ToN
       case PING -> {
         server.listener().pinged(node(), message.getPing());
         Ping.Builder pong = server.listener().ping().toBuilder();
-        if (message.getPing().hasAskedNanos()) {
-          pong.setAskedNanos(message.getPing().getAskedNanos());
-        }
+        pong.setAskedNanos(message.getPing().getAskedNanos());
         queue.sendFirst(FromNode.newBuilder().setPong(pong).build());
       }
       default -> server.listener().received(this, message);
@@ -160,9 +158,7 @@ public final class InboundLink implements FrontendRoute, LinkStream.Listener<ToN
     }
     monitor.recordReceived();
     send(reply);
-    if (hello.getReadsParts()) {
-      queue.enableParts();
-    }
+    queue.enableParts();
     peer = hello;
     server.linkOpened(this);
   }

@@ -20,10 +20,10 @@ import org.slf4j.LoggerFactory;
  * One TCP connection of a link. The node that opens it sends {@link #MAGIC}. Then both nodes send
  * frames: {@code length:4 message}. The length is big-endian and counts the message, in protobuf.
  *
- * <p>If the other node has said in its hello that it reads parts, a large message is sent in
- * several frames with the bit {@link #PART} in their length. The first begins with the length of
- * the message in 4 bytes. Only pings and pongs pass between the parts. An empty part belongs to no
- * message: it tells that bytes arrive, while the pings still wait behind them in the network.
+ * <p>After the hellos, a large message is sent in several frames with the bit {@link #PART} in
+ * their length. The first begins with the length of the message in 4 bytes. Only pings and pongs
+ * pass between the parts. An empty part belongs to no message: it tells that bytes arrive, while
+ * the pings still wait behind them in the network.
  *
  * <p>Runs on the event loop of the connection.
  */

@@ -352,9 +352,7 @@ public final class PeerLink implements AutoCloseable {
               hello.getLevel(),
               "release %s, which node %d runs".formatted(hello.getRelease(), node)));
     } else if (stream == current && !up) {
-      if (hello.getReadsParts()) {
-        current.queue.enableParts();
-      }
+      current.queue.enableParts();
       current.monitor.recordReceived();
       current.identified = true;
       peer = hello;
@@ -478,7 +476,7 @@ public final class PeerLink implements AutoCloseable {
     /** A ping or a pong that waits is replaced by the next one, so some pings get no answer. */
     private void ponged(Ping pong) {
       long sent = Objects.requireNonNull(pings.poll());
-      while (pong.hasAskedNanos() && sent != pong.getAskedNanos()) {
+      while (sent != pong.getAskedNanos()) {
         sent = Objects.requireNonNull(pings.poll());
       }
       lastPong = new Pong(sent, pong);
@@ -523,11 +521,7 @@ public final class PeerLink implements AutoCloseable {
           LOG.error("link to node {} closed: message of unknown kind; this is a defect", node);
           fail("message of unknown kind");
         }
-        default -> {
-          if (!isProbe) { // a probe only tests the route
-            listener.received(PeerLink.this, message);
-          }
-        }
+        default -> listener.received(PeerLink.this, message);
       }
     }
 

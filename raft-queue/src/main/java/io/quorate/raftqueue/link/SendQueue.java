@@ -56,7 +56,7 @@ final class SendQueue<M extends MessageLite> {
   /** Messages are dropped until the owner closes the link. */
   private boolean overflowed;
 
-  /** Whether the other node reads parts, see {@link LinkStream}. */
+  /** Whether the other node has introduced itself, so that parts may pass: {@link LinkStream}. */
   private volatile boolean hasParts;
 
   /** What is left of the message that is sent in parts. Changed on the event loop only. */
@@ -244,7 +244,7 @@ final class SendQueue<M extends MessageLite> {
     return length;
   }
 
-  /** The other node has said that it reads parts. So it may send some, too. */
+  /** The other node's hello is accepted. From now on both nodes may send parts. */
   void enableParts() {
     hasParts = true;
   }

@@ -37,8 +37,7 @@ class LinkPartsTest {
           .with(LinkSettings.TIMEOUT, Duration.ofMinutes(1))
           .with(LinkSettings.WRITE_TIMEOUT, Duration.ofMinutes(1));
 
-  private static final Hello OLD_HELLO = new LinkIdentity("c", 2, 1).hello(1);
-  private static final Hello HELLO = OLD_HELLO.toBuilder().setReadsParts(true).build();
+  private static final Hello HELLO = new LinkIdentity("c", 2, 1).hello(1);
 
   private final RecordingListener events = new RecordingListener();
 
@@ -117,17 +116,6 @@ class LinkPartsTest {
       }
       assertThat(FromNode.parseFrom(in.readNBytes(header)).getPong().getAskedNanos()).isEqualTo(7);
       assertThat(bytesBefore).isLessThan(large.getSerializedSize());
-    }
-  }
-
-  @Test
-  void aNodeThatHasNotAnnouncedPartsGetsWholeFrames() throws Exception {
-    try (TestLinkServer server = new TestLinkServer(events, PATIENT);
-        StalledSocket<FromNode> old = StalledSocket.open(server.port(), FromNode.parser())) {
-      old.send(ToNode.newBuilder().setHello(OLD_HELLO).build());
-      FromNode large = reply(3 * PART_BYTES);
-      events.awaitInbound().send(large);
-      assertThat(old.next(FromNode::hasAdmin).equals(large)).isTrue();
     }
   }
 

@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.function.Predicate;
 
 /** One side of a link that reads only when it is asked. */
@@ -22,6 +25,7 @@ final class StalledSocket<R extends MessageLite> implements AutoCloseable {
   private final DataInputStream in;
   private final DataOutputStream out;
   private final Parser<R> parser;
+  private final ByteArrayOutputStream parts = new ByteArrayOutputStream();
 
   private StalledSocket(Socket socket, Parser<R> parser) throws IOException {
     this.socket = socket;
@@ -60,9 +64,26 @@ final class StalledSocket<R extends MessageLite> implements AutoCloseable {
   /** Reads until the next message of a kind. */
   R next(Predicate<R> wanted) throws IOException {
     while (true) {
-      R message = parser.parseFrom(in.readNBytes(in.readInt()));
+      R message = parser.parseFrom(readMessage());
       if (wanted.test(message)) {
         return message;
+      }
+    }
+  }
+
+  /** A ping that passes between the parts of a message is returned first. */
+  private byte[] readMessage() throws IOException {
+    while (true) {
+      int header = in.readInt();
+      byte[] frame = in.readNBytes(header & ~LinkStream.PART);
+      if ((header & LinkStream.PART) == 0) {
+        return frame;
+      }
+      parts.write(frame);
+      ByteBuffer all = ByteBuffer.wrap(parts.toByteArray());
+      if (all.hasRemaining() && all.getInt() == all.remaining()) {
+        parts.reset();
+        return Arrays.copyOfRange(all.array(), Integer.BYTES, all.limit());
       }
     }
   }

@@ -238,8 +238,7 @@ public interface Broker {
 
   /**
    * The statistics of several queues of a shard, by id: one request for a whole page of them.
-   * Without deleted queues and those that are between two shards, and empty if the leader runs an
-   * earlier release.
+   * Without deleted queues and those that are between two shards.
    */
   default CompletableFuture<Map<Long, QueueStats>> stats(int shard, List<Long> queues) {
     return CompletableFuture.completedFuture(Map.of());

@@ -116,13 +116,11 @@ public final class BackupSnapshots {
     SnapshotReply empty = SnapshotReply.getDefaultInstance();
     try {
       return switch (request.getStep()) {
-        case AT_ONCE ->
-            throw unavailable("this node takes part in backups from feature level 3 on");
         case PREPARE -> prepare(shard(group), reader);
         case PAUSE -> shard(group).pause(id, request.getPauseMs()).thenApply(paused -> empty);
         case RESUME -> shard(group).resume(id).thenApply(resumed -> empty);
         case DESCRIBE -> find(id).described();
-        case UNRECOGNIZED ->
+        case AT_ONCE, UNRECOGNIZED ->
             throw unavailable("this node does not know the step " + request.getStepValue());
       };
     } catch (RefusedException e) {

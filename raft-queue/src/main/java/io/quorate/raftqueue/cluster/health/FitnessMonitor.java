@@ -318,7 +318,7 @@ public final class FitnessMonitor implements Problem.Source, AutoCloseable {
 
   /**
    * Whether the others have consumed most of what a replica holds, and the rest fits beside it.
-   * While it sits out, it can give up only whole chunks of its state, and only from level 4 on.
+   * While it sits out, it can give up only whole chunks of its state.
    */
   private boolean wouldFreeRoom(int shard) {
     Long leaderBytes = parts.diskSpace().shards().get(shard);

@@ -55,7 +55,7 @@ class DeliveryRoomTest {
   }
 
   @Test
-  void nodeOfAnEarlierReleaseIsNeverAsked() {
+  void aNodeThatSetsNoLimitIsNeverAsked() {
     List<Long> questions = new ArrayList<>();
     DeliveryRoom room = new DeliveryRoom(questions::add);
     room.onAnswer(MemoryGrant.getDefaultInstance());
