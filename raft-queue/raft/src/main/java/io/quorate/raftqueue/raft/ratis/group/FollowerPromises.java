@@ -21,7 +21,6 @@ final class FollowerPromises {
   private final RatisGroup group;
   private final FollowerLease lease;
   private final RaftIdentity identity;
-  private final int minTimeoutMs;
   private final SendTimes sendTimes = new SendTimes();
   private final AtomicLong calls = new AtomicLong();
 
@@ -34,7 +33,6 @@ final class FollowerPromises {
     this.group = group;
     this.lease = lease;
     this.identity = new RaftIdentity(config);
-    this.minTimeoutMs = config.limits().electionTimeoutMinMs();
   }
 
   long nextCall() {
@@ -65,7 +63,7 @@ final class FollowerPromises {
       return;
     }
     long call = reply.getServerReply().getCallId();
-    sendTimes.renewLease(lease, call, Promise.stated(reply, minTimeoutMs));
+    sendTimes.renewLease(lease, call, Promise.stated(reply));
     if (Promise.grantsNap(reply)) {
       grantedCall = call;
       group.election().onNapGranted();

@@ -88,13 +88,10 @@ final class SnapshotTransfer {
         rate.acquire(Math.max(1, bytes));
       }
       follower.updateLastRpcSendTime(false);
-      boolean isWithin =
-          chunk.getSnapshotChunk().getRequestIndex() > 0 && !chunk.getSnapshotChunk().getDone();
       stream.send(
-          (isWithin ? withoutMembers(chunk) : chunk)
-              .toBuilder()
-                  .setServerRequest(identity.withClusterId(chunk.getServerRequest()))
-                  .build());
+          chunk.toBuilder()
+              .setServerRequest(identity.withClusterId(chunk.getServerRequest()))
+              .build());
       sentBytes += bytes;
       if (!handle(awaitReply())) {
         return;
@@ -126,11 +123,6 @@ final class SnapshotTransfer {
                 .setTermIndex(snapshot.getTermIndex().toProto())
                 .setDone(true))
         .build();
-  }
-
-  /** A follower needs the members only with the first chunk and with the last. */
-  private static InstallSnapshotRequestProto withoutMembers(InstallSnapshotRequestProto chunk) {
-    return chunk.toBuilder().clearLastRaftConfigurationLogEntryProto().build();
   }
 
   private InstallSnapshotReplyProto awaitReply() throws IOException, InterruptedException {

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.raft.ratis.lease;
 
+import java.util.List;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -50,7 +51,7 @@ public final class Promise {
 
   /** Returns what a follower promises in its reply to a request. */
   public static int granted(AppendEntriesRequestProto request, int minMs) {
-    return bounded(read(request.getUnknownFields(), minMs), minMs);
+    return bounded(read(request.getUnknownFields()), minMs);
   }
 
   /** A follower that reports an inconsistent log has accepted the leader too. */
@@ -63,9 +64,9 @@ public final class Promise {
     return reply.toBuilder().setUnknownFields(fields(ms, nap)).build();
   }
 
-  /** Returns what the follower has promised; {@code minMs} if it states nothing. */
-  public static int stated(AppendEntriesReplyProto reply, int minMs) {
-    return (int) read(reply.getUnknownFields(), minMs);
+  /** Returns what the follower has promised; 0 if it states nothing. */
+  public static int stated(AppendEntriesReplyProto reply) {
+    return (int) read(reply.getUnknownFields());
   }
 
   private static int bounded(long ms, int minMs) {
@@ -77,9 +78,8 @@ public final class Promise {
     return (nap ? fields.mergeVarintField(NAP_FIELD, 1) : fields).build();
   }
 
-  private static long read(UnknownFieldSet fields, int absent) {
-    return fields.getField(FIELD).getVarintList().isEmpty()
-        ? absent
-        : fields.getField(FIELD).getVarintList().get(0);
+  private static long read(UnknownFieldSet fields) {
+    List<Long> values = fields.getField(FIELD).getVarintList();
+    return values.isEmpty() ? 0 : values.get(0);
   }
 }
