@@ -22,7 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The bridges behind each {@link TransitQueue}. One fills it. When its bridge is removed, that
@@ -74,9 +73,6 @@ public final class Transits implements Planner {
    */
   private record Return(QueueDefinition transit, boolean hasSource) implements Hooks.Factory {
 
-    /** Below level 3 a commit into a deleted queue succeeds, so the last one must be long over. */
-    private static final long QUIET_SECONDS = 5;
-
     @Override
     public Hooks create(Context context, BridgeSpec spec) {
       return new Hooks() {
@@ -93,10 +89,7 @@ public final class Transits implements Planner {
 
         @Override
         public CompletableFuture<Boolean> onFinished() {
-          return new CompletableFuture<Boolean>()
-              .completeOnTimeout(true, QUIET_SECONDS, TimeUnit.SECONDS)
-              .thenCompose(quiet -> delete(context.broker()))
-              .exceptionally(inUse -> false);
+          return delete(context.broker()).exceptionally(inUse -> false);
         }
       };
     }
