@@ -2,6 +2,7 @@ package io.quorate.raftqueue.cluster.membership;
 
 import io.quorate.link.v1.Origin;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.admin.Redundancy;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import java.util.HashMap;
@@ -109,7 +110,7 @@ public final class Founding implements Problem.Source {
               .formatted(self));
     }
     List<Integer> absent = findAbsent();
-    if (2 * absent.size() >= listed.size()) {
+    if (!Redundancy.isMajority(listed, node -> !absent.contains(node))) {
       throw new RefusedException(
           Reason.PRECONDITION_FAILED,
           "the nodes %s do not answer: expected a majority of cluster.nodes".formatted(absent));

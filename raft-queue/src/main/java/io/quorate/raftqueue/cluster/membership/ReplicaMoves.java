@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.cluster.membership;
 
+import io.quorate.raftqueue.api.admin.Redundancy;
 import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.api.cluster.Membership.State;
 import io.quorate.raftqueue.raft.RaftGroup;
@@ -81,7 +82,7 @@ final class ReplicaMoves {
   }
 
   private boolean canCatalogDecideWithout(int node) {
-    return Roles.hasMajority(catalogVoters(), isReachable.and(voter -> voter != node));
+    return Redundancy.isMajority(catalogVoters(), isReachable.and(voter -> voter != node));
   }
 
   private List<Integer> catalogVoters() {
@@ -101,7 +102,7 @@ final class ReplicaMoves {
       }
     }
     List<Integer> others = catalogVoters().stream().filter(voter -> voter != node).toList();
-    return !current.shardsOf(node).isEmpty() || !Roles.hasMajority(others, isReachable);
+    return !current.shardsOf(node).isEmpty() || !Redundancy.isMajority(others, isReachable);
   }
 
   /** Returns the planner's next change that can begin beside the moves; null if there is none. */

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.cluster.membership;
 
+import io.quorate.raftqueue.api.admin.Redundancy;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
@@ -21,10 +22,6 @@ record Roles(List<Integer> voters, List<Integer> listeners) {
 
   static Roles ofVoters(List<Integer> voters) {
     return new Roles(voters, List.of());
-  }
-
-  static boolean hasMajority(List<Integer> voters, Predicate<Integer> isReachable) {
-    return voters.stream().filter(isReachable).count() * 2 > voters.size();
   }
 
   /**
@@ -59,7 +56,7 @@ record Roles(List<Integer> voters, List<Integer> listeners) {
     }
     if (unwanted != null
         && voters.containsAll(wanted.voters)
-        && hasMajority(without(voters, unwanted), isReachable)) {
+        && Redundancy.isMajority(without(voters, unwanted), isReachable)) {
       return withoutVoter(unwanted, wanted);
     }
     return wanted.listeners.stream()

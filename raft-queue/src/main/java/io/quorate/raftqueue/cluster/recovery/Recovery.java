@@ -67,7 +67,8 @@ public final class Recovery implements Problem.Source {
     long silentSince = System.nanoTime();
     while (System.nanoTime() - silentSince < SILENCE_NANOS) {
       Thread.sleep(POLL_MS);
-      Integer running = record.order().stream().filter(reports::isRunning).findFirst().orElse(null);
+      Integer running =
+          record.order().stream().filter(reports::isConnected).findFirst().orElse(null);
       if (running != null) {
         silentSince = System.nanoTime();
         report(

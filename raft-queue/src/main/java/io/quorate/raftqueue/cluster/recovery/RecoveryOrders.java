@@ -70,13 +70,12 @@ public final class RecoveryOrders {
   }
 
   private RecoveryPlan plan(Survey survey) {
-    String obstacle = survey.findObstacle();
-    if (obstacle != null) {
-      throw refusal("%s", obstacle);
+    if (survey.isLeftOut()) {
+      throw refusal(Survey.LEFT_OUT, self);
     }
     Set<Integer> lost = survey.findSilent();
     for (int node : lost) {
-      if (reports.isRunning(node)) {
+      if (reports.isConnected(node)) {
         throw new RefusedException(
             Reason.UNAVAILABLE,
             "node %d runs, but has not answered yet: try again".formatted(node));

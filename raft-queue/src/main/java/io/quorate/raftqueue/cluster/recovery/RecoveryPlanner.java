@@ -5,6 +5,7 @@ import io.quorate.link.v1.GroupPlan.Action;
 import io.quorate.link.v1.NodeReport;
 import io.quorate.link.v1.RecoveryPlan;
 import io.quorate.link.v1.ReplicaReport;
+import io.quorate.raftqueue.api.admin.Redundancy;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.Collection;
 import java.util.Comparator;
@@ -131,11 +132,8 @@ final class RecoveryPlanner {
 
   /** Returns whether some nodes are a majority of each set of voters that a replica knows. */
   private static boolean hasMajority(Replica replica, Predicate<Integer> counts) {
-    return replica.report.getVotersList().stream().allMatch(voters -> isMajority(voters, counts));
-  }
-
-  private static boolean isMajority(ReplicaReport.Voters voters, Predicate<Integer> counts) {
-    return 2 * voters.getNodesList().stream().filter(counts).count() > voters.getNodesCount();
+    return replica.report.getVotersList().stream()
+        .allMatch(voters -> Redundancy.isMajority(voters.getNodesList(), counts));
   }
 
   /** No entry is missing if the voters that may have forgotten one are no majority. */
@@ -148,7 +146,7 @@ final class RecoveryPlanner {
     return !last.report.getIsPartial()
         && last.report.getVotersCount() > 0
         && last.report.getVotersList().stream()
-            .noneMatch(voters -> isMajority(voters, mayHaveForgotten));
+            .noneMatch(voters -> Redundancy.isMajority(voters.getNodesList(), mayHaveForgotten));
   }
 
   /** Returns whether no group changes its members or goes back, so that nodes may keep running. */

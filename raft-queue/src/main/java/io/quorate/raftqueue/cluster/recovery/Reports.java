@@ -146,7 +146,7 @@ public final class Reports {
   }
 
   /** Returns whether a process of a node is connected with this one, in either direction. */
-  boolean isRunning(int node) {
+  boolean isConnected(int node) {
     return links.isReachable(node) || links.isConnected(node);
   }
 }

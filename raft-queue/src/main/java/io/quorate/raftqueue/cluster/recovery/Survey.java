@@ -56,9 +56,9 @@ record Survey(int self, Map<Integer, RecoveryReply> replies, Set<Integer> expect
     return silent;
   }
 
-  /** Returns why these answers allow no plan, whichever nodes are lost; null if they allow one. */
-  @Nullable String findObstacle() {
-    return departed().contains(self) ? LEFT_OUT.formatted(self) : null;
+  /** Returns whether the others have gone on without this node, so that it can make no plan. */
+  boolean isLeftOut() {
+    return departed().contains(self);
   }
 
   /** Returns the next step of a node that is to continue without the nodes of an order. */
@@ -76,9 +76,8 @@ record Survey(int self, Map<Integer, RecoveryReply> replies, Set<Integer> expect
         }
       }
     }
-    String obstacle = findObstacle();
-    if (obstacle != null) {
-      return Step.waiting("%s", obstacle);
+    if (isLeftOut()) {
+      return Step.waiting(LEFT_OUT, self);
     }
     SortedSet<Integer> missing = findSilent();
     missing.removeAll(order);

@@ -37,8 +37,13 @@ public record Redundancy(List<Quorum> groups) {
     /** Returns whether a node votes in the group, and the other voters are no working majority. */
     public boolean needs(int node) {
       return voters.contains(node)
-          && 2 * holders.stream().filter(other -> other != node).count() <= voters.size();
+          && !isMajority(voters, other -> other != node && holders.contains(other));
     }
+  }
+
+  /** Returns whether the voters that pass a test are more than half of all. */
+  public static boolean isMajority(List<Integer> voters, Predicate<Integer> counts) {
+    return 2 * voters.stream().filter(counts).count() > voters.size();
   }
 
   /** Returns how many more voters may fail until those that work are no majority. */
