@@ -3,6 +3,7 @@ package io.quorate.raftqueue.legacy;
 import com.google.protobuf.ByteString;
 import io.quorate.legacy.v1.RaftEntry;
 import io.quorate.raftqueue.system.DurableFiles;
+import io.quorate.raftqueue.system.FileDigests;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -11,9 +12,6 @@ import java.io.OutputStream;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.DigestInputStream;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -69,7 +67,9 @@ final class ReplicaMigration {
   private @Nullable Snapshot latestSnapshot() throws IOException {
     for (Snapshot snapshot : snapshots()) {
       Path digest = snapshot.file().resolveSibling(snapshot.file().getFileName() + DIGEST);
-      if (Files.exists(digest) && Files.readString(digest).startsWith(digest(snapshot.file()))) {
+      if (Files.exists(digest)
+          && Files.readString(digest)
+              .startsWith(HexFormat.of().formatHex(FileDigests.md5(snapshot.file())))) {
         return snapshot;
       }
     }
@@ -96,7 +96,9 @@ final class ReplicaMigration {
         OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
       translator.translateSnapshot(in, out);
     }
-    Files.writeString(file.resolveSibling(name + DIGEST), digest(file) + " *" + name + "\n");
+    Files.writeString(
+        file.resolveSibling(name + DIGEST),
+        HexFormat.of().formatHex(FileDigests.md5(file)) + " *" + name + "\n");
 
     String pages = name.replace("snapshot.", "files.");
     for (Path page : DurableFiles.list(old.resolveSibling(pages))) {
@@ -158,15 +160,5 @@ final class ReplicaMigration {
     }
     ByteString content = translator.translateEntry(entry.getData().getContent());
     return entry.toBuilder().setData(entry.getData().toBuilder().setContent(content)).build();
-  }
-
-  private static String digest(Path file) throws IOException {
-    try (DigestInputStream in =
-        new DigestInputStream(Files.newInputStream(file), MessageDigest.getInstance("MD5"))) {
-      in.transferTo(OutputStream.nullOutputStream());
-      return HexFormat.of().formatHex(in.getMessageDigest().digest());
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java has no MD5", e);
-    }
   }
 }

@@ -5,6 +5,7 @@ import io.quorate.link.v1.CopyRead;
 import io.quorate.link.v1.CopyReply;
 import io.quorate.link.v1.CopyRequest;
 import io.quorate.link.v1.SegmentList;
+import io.quorate.raftqueue.cluster.stream.PacedCopy;
 import io.quorate.raftqueue.queue.storage.disk.SnapshotComposer;
 import io.quorate.raftqueue.queue.storage.disk.SnapshotComposer.Range;
 import java.io.IOException;
@@ -20,35 +21,21 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 
 /**
- * One attempt of a follower to copy a snapshot: its reads from the leader, their pace, and its
- * progress. One thread works on it, and any thread reports to the leader.
+ * One attempt of a follower to copy a snapshot: its reads from the leader, and its progress. One
+ * thread works on it, and any thread reports to the leader.
  */
-final class CopyJob implements SnapshotComposer.Source {
-  /** The leader gets the progress after this time, and asks again. */
-  private static final long REPLY_MS = 500;
-
-  /** Without a question of the leader, the job ends. */
-  private static final long ABANDON_NANOS = TimeUnit.SECONDS.toNanos(10);
-
-  /** Forced in small steps, so that the logs on the same disk wait little. */
-  private static final long FORCE_BYTES = 4 << 20;
-
+final class CopyJob extends PacedCopy implements SnapshotComposer.Source {
   private static final int READS_IN_FLIGHT = 4;
 
   final int leader;
   final CopyRequest request;
-  final CompletableFuture<Void> done = new CompletableFuture<>();
 
   private final ReplicaCopies.Parts node;
   private final AtomicLong copiedBytes = new AtomicLong();
   private final AtomicLong totalBytes = new AtomicLong();
-  private volatile long askedNanos = System.nanoTime();
-  private volatile boolean isUrgent;
   private volatile CopyReply segments = CopyReply.getDefaultInstance();
-  private long nextNanos = System.nanoTime();
 
   CopyJob(ReplicaCopies.Parts node, int leader, CopyRequest request) {
     this.node = node;
@@ -57,17 +44,11 @@ final class CopyJob implements SnapshotComposer.Source {
     totalBytes.set(request.getSnapshot().getBytes());
   }
 
-  CompletableFuture<CopyReply.Builder> report(boolean isUrgentNow) {
-    askedNanos = System.nanoTime();
-    isUrgent = isUrgentNow;
-    return done.thenApply(ended -> true)
-        .completeOnTimeout(false, REPLY_MS, TimeUnit.MILLISECONDS)
-        .thenApply(
-            isDone ->
-                CopyReply.newBuilder()
-                    .setIsDone(isDone)
-                    .setCopiedBytes(copiedBytes())
-                    .setTotalBytes(copiedBytes() + remainingBytes()));
+  @Override
+  protected CopyReply.Builder progress() {
+    return CopyReply.newBuilder()
+        .setCopiedBytes(copiedBytes())
+        .setTotalBytes(copiedBytes() + remainingBytes());
   }
 
   long copiedBytes() {
@@ -83,7 +64,7 @@ final class CopyJob implements SnapshotComposer.Source {
   }
 
   boolean isWanted() {
-    return !done.isCompletedExceptionally() && System.nanoTime() - askedNanos < ABANDON_NANOS;
+    return !done.isCompletedExceptionally() && !isAbandoned();
   }
 
   void cancel() {
@@ -107,7 +88,7 @@ final class CopyJob implements SnapshotComposer.Source {
     try {
       while (list.getStreamsCount() > 0 && !segments.getIsDone()) {
         requireRoom();
-        segments = await(node.streams().copy(next.setIsUrgent(isUrgent).build())).build();
+        segments = await(node.streams().copy(next.setIsUrgent(isUrgent()).build())).build();
         next.clearList();
       }
     } finally {
@@ -128,7 +109,7 @@ final class CopyJob implements SnapshotComposer.Source {
           inFlight.add(node.rpc().readCopy(leader, reads.next()));
         }
         ByteBuffer data = await(inFlight.remove()).asReadOnlyByteBuffer();
-        pace(data.remaining());
+        pace(data.remaining(), node.streams().copyRate());
         while (data.hasRemaining()) {
           copiedBytes.addAndGet(file.write(data));
         }
@@ -168,12 +149,5 @@ final class CopyJob implements SnapshotComposer.Source {
     if (node.disk().measureRoomForCopies() <= 0) {
       throw new IOException("its disk has no room for what it lacks");
     }
-  }
-
-  private void pace(int bytes) {
-    long now = System.nanoTime();
-    long nanos = isUrgent ? 0 : TimeUnit.SECONDS.toNanos(bytes) / node.streams().copyRate();
-    nextNanos = nextNanos + nanos - now < 0 ? now : nextNanos + nanos;
-    LockSupport.parkNanos(nextNanos - now);
   }
 }

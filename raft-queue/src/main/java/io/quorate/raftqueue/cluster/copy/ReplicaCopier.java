@@ -19,14 +19,12 @@ import io.quorate.raftqueue.shard.ReplicaStreams;
 import io.quorate.raftqueue.shard.ShardReplica;
 import io.quorate.raftqueue.shard.ShardSnapshot;
 import io.quorate.raftqueue.system.DurableFiles;
+import io.quorate.raftqueue.system.FileDigests;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.DigestInputStream;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -179,7 +177,9 @@ final class ReplicaCopier {
     }
     Path original = Files.createDirectory(directory).resolve("leader");
     current.fetch(List.of(new Range("", 0, wanted.getBytes())), original);
-    requireDigest(original, wanted.getMd5());
+    if (!HexFormat.of().formatHex(FileDigests.md5(original)).equals(wanted.getMd5())) {
+      throw new IOException("the leader's snapshot has a wrong digest");
+    }
     SnapshotComposer composer =
         new SnapshotComposer(
             original, wanted.getIndex(), kept(contents), new FetchedPages(space.lasting()));
@@ -205,18 +205,6 @@ final class ReplicaCopier {
         current.copiedBytes(),
         current.leader,
         wanted.getIndex());
-  }
-
-  private static void requireDigest(Path file, String md5) throws IOException {
-    try (DigestInputStream in =
-        new DigestInputStream(Files.newInputStream(file), MessageDigest.getInstance("MD5"))) {
-      in.transferTo(OutputStream.nullOutputStream());
-      if (!HexFormat.of().formatHex(in.getMessageDigest().digest()).equals(md5)) {
-        throw new IOException("the leader's snapshot has a wrong digest");
-      }
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has MD5", e);
-    }
   }
 
   private void addOwn(SnapshotComposer composer, Path directory) throws IOException {

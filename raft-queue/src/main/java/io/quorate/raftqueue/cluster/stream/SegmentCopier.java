@@ -23,7 +23,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,32 +36,24 @@ import org.slf4j.LoggerFactory;
 final class SegmentCopier {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentCopier.class);
 
-  /** The leader gets the progress after this time, and asks again. */
-  private static final long REPLY_MS = 500;
-
-  /** Without a question of the leader, a copy ends. */
-  private static final long ABANDON_NANOS = TimeUnit.SECONDS.toNanos(10);
-
   private static final long REPAIR_RETRY_NANOS = TimeUnit.SECONDS.toNanos(3);
-
-  /** Forced in small steps, so that the logs on the same disk wait little. */
-  private static final long FORCE_BYTES = 4 << 20;
 
   private record Name(long streamId, long segment) {}
 
   /** The work for one list of a leader, or one round of repairs. */
-  private static final class Job {
+  private static final class Job extends PacedCopy {
     final long id;
-    final CompletableFuture<Void> done = new CompletableFuture<>();
-    volatile long askedNanos = System.nanoTime();
-    volatile boolean isUrgent;
     volatile boolean isEnded;
     volatile long totalBytes;
     volatile long doneBytes;
-    long nextNanos = System.nanoTime();
 
     Job(long id) {
       this.id = id;
+    }
+
+    @Override
+    protected CopyReply.Builder progress() {
+      return CopyReply.newBuilder().setCopiedBytes(doneBytes).setTotalBytes(totalBytes);
     }
   }
 
@@ -118,17 +109,7 @@ final class SegmentCopier {
     if (job == null || job.id != request.getCopy()) {
       return CompletableFuture.failedFuture(new IOException("the node has no such copy"));
     }
-    job.askedNanos = System.nanoTime();
-    job.isUrgent = request.getIsUrgent();
-    return job.done
-        .thenApply(done -> true)
-        .completeOnTimeout(false, REPLY_MS, TimeUnit.MILLISECONDS)
-        .thenApply(
-            isDone ->
-                CopyReply.newBuilder()
-                    .setIsDone(isDone)
-                    .setCopiedBytes(job.doneBytes)
-                    .setTotalBytes(job.totalBytes));
+    return job.report(request.getIsUrgent());
   }
 
   void endCopy() {
@@ -200,7 +181,7 @@ final class SegmentCopier {
                     one -> job.totalBytes += Math.max(0, one.bytes() - start(id, one).bytes())));
         for (Map.Entry<Long, List<Segment>> stream : list.entrySet()) {
           for (Segment wanted : stream.getValue()) {
-            if (copy != job || System.nanoTime() - job.askedNanos > ABANDON_NANOS) {
+            if (copy != job || job.isAbandoned()) {
               throw new IOException("the leader has given up the copy");
             }
             Segment start = start(stream.getKey(), wanted);
@@ -390,7 +371,7 @@ final class SegmentCopier {
       String problem =
           "no other replica has offset %d of stream %d%s"
               .formatted(part.nextOffset(), streamId, problems.isEmpty() ? "" : " " + problems);
-      if (job.isUrgent
+      if (job.isUrgent()
           && problems.stream().anyMatch(one -> one.contains(ReplicaReads.UNREADABLE))) {
         // The leader needs this replica: without it not even a trim could be committed. A new
         // leader is not asked first, since it announces itself only after its first commit.
@@ -403,16 +384,13 @@ final class SegmentCopier {
     private void write(long position, List<Block> blocks, long end) throws IOException {
       try {
         file.write(position, blocks);
-        if (end / FORCE_BYTES > position / FORCE_BYTES) {
+        if (end / PacedCopy.FORCE_BYTES > position / PacedCopy.FORCE_BYTES) {
           file.force();
         }
       } catch (IOException e) {
         throw node.store().fail(e);
       }
-      long now = System.nanoTime();
-      long nanos = job.isUrgent ? 0 : TimeUnit.SECONDS.toNanos(end - position) / node.copyRate();
-      job.nextNanos = job.nextNanos + nanos - now < 0 ? now : job.nextNanos + nanos;
-      LockSupport.parkNanos(job.nextNanos - now);
+      job.pace(end - position, node.copyRate());
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.raft.ratis.storage;
 
+import io.quorate.raftqueue.system.FileDigests;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,7 +67,7 @@ public final class GroupSnapshot extends FileListSnapshotInfo {
           return false;
         }
       }
-      return FileDigests.md5(file()).equals(digest());
+      return MD5Hash.newInstance(FileDigests.md5(file())).equals(digest());
     } catch (IOException e) {
       return false;
     }

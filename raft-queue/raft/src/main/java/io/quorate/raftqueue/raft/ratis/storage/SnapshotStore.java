@@ -2,6 +2,7 @@ package io.quorate.raftqueue.raft.ratis.storage;
 
 import io.quorate.raftqueue.raft.StoredSnapshot;
 import io.quorate.raftqueue.system.DurableFiles;
+import io.quorate.raftqueue.system.FileDigests;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -110,7 +111,7 @@ public final class SnapshotStore implements StateMachineStorage {
     for (GroupSnapshot snapshot : stored) {
       Path file = snapshot.file();
       MD5Hash digest = snapshot.digest();
-      if (digest != null && digest.equals(FileDigests.md5(file))) {
+      if (digest != null && digest.equals(MD5Hash.newInstance(FileDigests.md5(file)))) {
         latest = snapshot;
         published.add(snapshot);
         break;
@@ -258,7 +259,7 @@ public final class SnapshotStore implements StateMachineStorage {
       Files.move(attachments, targetAttachments, StandardCopyOption.ATOMIC_MOVE);
       DurableFiles.forceDirectory(directory);
     }
-    MD5Hash digest = FileDigests.md5(file);
+    MD5Hash digest = MD5Hash.newInstance(FileDigests.md5(file));
     DurableFiles.forceFile(file);
     MD5FileUtil.saveMD5File(target.toFile(), digest);
     Files.move(file, target, StandardCopyOption.ATOMIC_MOVE);

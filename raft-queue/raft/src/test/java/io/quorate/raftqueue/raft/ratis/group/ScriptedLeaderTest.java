@@ -21,12 +21,12 @@ import io.quorate.raftqueue.raft.ratis.legacy.LostLogFile;
 import io.quorate.raftqueue.raft.ratis.peers.PeerAddresses;
 import io.quorate.raftqueue.raft.ratis.peers.RaftIdentity;
 import io.quorate.raftqueue.raft.ratis.storage.DiscardedLog;
-import io.quorate.raftqueue.raft.ratis.storage.FileDigests;
 import io.quorate.raftqueue.raft.ratis.storage.FloorFiles;
 import io.quorate.raftqueue.raft.ratis.storage.GroupSnapshot;
 import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
 import io.quorate.raftqueue.raft.ratis.storage.SnapshotStore;
 import io.quorate.raftqueue.raft.ratis.storage.VoteFiles;
+import io.quorate.raftqueue.system.FileDigests;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -712,7 +712,7 @@ class ScriptedLeaderTest {
           .addFileChunksBuilder()
           .setFilename(leader.relativize(file.getPath()).toString())
           .setData(ByteString.copyFrom(Files.readAllBytes(file.getPath())))
-          .setFileDigest(ByteString.copyFrom(FileDigests.md5(file.getPath()).getDigest()))
+          .setFileDigest(ByteString.copyFrom(FileDigests.md5(file.getPath())))
           .setDone(true);
     }
     return receiver
