@@ -30,7 +30,7 @@ import org.junit.jupiter.api.AfterEach;
  */
 abstract class EarlierReleases {
 
-  private static final List<String> QUEUES = List.of("first", "second", "third");
+  static final List<String> QUEUES = List.of("first", "second", "third");
   private static final int BATCH = 200;
   static final Duration LIMIT = Duration.ofMinutes(3);
 
