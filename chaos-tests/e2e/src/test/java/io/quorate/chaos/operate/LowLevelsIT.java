@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Command;
 import java.net.ConnectException;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -50,7 +51,7 @@ class LowLevelsIT extends EarlierReleases {
     Await.until(
         "the status names the refused release",
         LIMIT,
-        () -> askNode(1, "cluster", "status").output().contains("got release 0.3.0"));
+        () -> status(1).contains("got release 0.3.0"));
     publish(2);
     cluster.runSuccessfully("kill", "2", "3");
     launch(build, "start", "2");
@@ -61,13 +62,19 @@ class LowLevelsIT extends EarlierReleases {
     assertMessages(1, published);
   }
 
+  /** A node that reaches no leader of the catalog may lack users, so only its key admits. */
+  private String status(int node) {
+    Path key = cluster.data().resolve("node-" + node + "/data/operator.key");
+    return askNode(node, "cluster", "status", "--key", key.toString()).output();
+  }
+
   private void awaitWaiting(int node, String reason) {
     Await.until(
         "the log names the reason",
         LIMIT,
         () -> cluster.run("logs", "" + node).out().contains(reason),
         () -> cluster.run("logs", "" + node).output());
-    assertThat(askNode(node, "cluster", "status").output())
+    assertThat(status(node))
         .contains("node " + node + " serves no clients until the feature level rises", reason);
     assertThatThrownBy(() -> cluster.connect(node)).isInstanceOf(ConnectException.class);
   }
