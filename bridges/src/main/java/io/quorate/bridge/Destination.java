@@ -72,10 +72,14 @@ public interface Destination {
     void onLater(Parcel parcel, String reason);
 
     /** The attempt has failed: the source, which is local, delivers it again after a delay. */
-    void onPostponed(Parcel parcel, Duration delay, String reason);
+    default void onPostponed(Parcel parcel, Duration delay, String reason) {
+      onLater(parcel, reason);
+    }
 
     /** The last attempt has failed: the source makes it a dead letter. */
-    void onGivenUp(Parcel parcel, String reason);
+    default void onGivenUp(Parcel parcel, String reason) {
+      onLater(parcel, reason);
+    }
 
     /** An offered message waits for a later attempt, and needs no body until {@link #reread}. */
     default void shelve(Parcel parcel) {}

@@ -1,6 +1,5 @@
 package io.quorate.bridge;
 
-import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,16 +79,6 @@ final class Renewal implements Destination.Listener {
 
   @Override
   public void onLater(Parcel sent, String reason) {
-    end(reason);
-  }
-
-  @Override
-  public void onPostponed(Parcel sent, Duration delay, String reason) {
-    end(reason);
-  }
-
-  @Override
-  public void onGivenUp(Parcel sent, String reason) {
     end(reason);
   }
 

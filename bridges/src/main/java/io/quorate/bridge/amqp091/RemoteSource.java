@@ -328,27 +328,19 @@ public final class RemoteSource extends RemoteEnd implements Source {
           startConsumer(consumerTag);
         }
       }
-      case CANCEL -> cancel(Objects.requireNonNull(consumerTag));
-      case CANCEL_UNLESS_LAST -> cancelUnlessLast(Objects.requireNonNull(consumerTag));
+      case CANCEL, CANCEL_UNLESS_LAST -> cancel(action);
       case CLOSE -> listener().onInterrupted();
       case NONE -> {}
     }
   }
 
-  private void cancel(String tag) {
-    change(
-        channel -> {
-          channel.basicCancel(tag);
-          return "";
-        });
-  }
-
   /** An inquiry has a connection of its own, so its count cannot be a part of this request. */
-  private void cancelUnlessLast(String tag) {
-    boolean canCount = inquiry == null;
+  private void cancel(SourceKeeper.Action action) {
+    String tag = Objects.requireNonNull(consumerTag);
+    boolean countsFirst = action == SourceKeeper.Action.CANCEL_UNLESS_LAST && inquiry == null;
     change(
         channel -> {
-          if (canCount && channel.consumerCount(from.queue()) <= 1) {
+          if (countsFirst && channel.consumerCount(from.queue()) <= 1) {
             return tag;
           }
           channel.basicCancel(tag);

@@ -3,6 +3,7 @@ package io.quorate.bridge.federation;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.quorate.bridge.remote.Channels;
 import io.quorate.bridge.remote.Connections;
 import io.quorate.bridge.remote.RemoteBroker;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
@@ -19,10 +20,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class Declarer implements AutoCloseable {
 
-  private interface Request {
-    void send() throws IOException;
-  }
-
   private final Connection connection;
   private @Nullable Channel channel;
 
@@ -32,7 +29,7 @@ final class Declarer implements AutoCloseable {
 
   private Channel channel() throws IOException {
     if (channel == null || !channel.isOpen()) {
-      channel = connection.openChannel().orElseThrow(() -> new IOException("no channel is left"));
+      channel = Channels.open(connection);
     }
     return channel;
   }
@@ -48,19 +45,20 @@ final class Declarer implements AutoCloseable {
   }
 
   boolean hasExchange(String name) throws IOException {
-    return isFound(() -> channel().exchangeDeclarePassive(name));
+    return succeeds(AMQP.NOT_FOUND, own -> own.exchangeDeclarePassive(name));
   }
 
   boolean hasQueue(String name) throws IOException {
-    return isFound(() -> channel().queueDeclarePassive(name));
+    return succeeds(AMQP.NOT_FOUND, own -> own.queueDeclarePassive(name));
   }
 
-  private static boolean isFound(Request request) throws IOException {
+  /** Returns false if the broker refuses the request with this code. */
+  private boolean succeeds(int refusal, Channels.Request<?> request) throws IOException {
     try {
-      request.send();
+      request.run(channel());
       return true;
     } catch (IOException e) {
-      if (Connections.replyCode(e) == AMQP.NOT_FOUND) {
+      if (Connections.replyCode(e) == refusal) {
         return false;
       }
       throw e;
@@ -94,13 +92,7 @@ final class Declarer implements AutoCloseable {
 
   /** Leaves a queue that has a consumer or a message. */
   void deleteQueueIfIdle(String name) throws IOException {
-    try {
-      channel().queueDelete(name, true, true);
-    } catch (IOException e) {
-      if (Connections.replyCode(e) != AMQP.PRECONDITION_FAILED) {
-        throw e;
-      }
-    }
+    succeeds(AMQP.PRECONDITION_FAILED, own -> own.queueDelete(name, true, true));
   }
 
   /** One round trip for all: the reply to the last one confirms those before it. */

@@ -1,6 +1,5 @@
 package io.quorate.bridge.migration;
 
-import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import io.quorate.amqp.protocol.BasicProperties;
 import io.quorate.bridge.BridgeSpec;
@@ -13,6 +12,8 @@ import io.quorate.bridge.local.Gate;
 import io.quorate.bridge.migration.Lane.Direction;
 import io.quorate.bridge.migration.Lane.Kind;
 import io.quorate.bridge.net.BridgeUri;
+import io.quorate.bridge.remote.Channels;
+import io.quorate.bridge.remote.RemoteQueue;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.admin.Migrations;
@@ -155,24 +156,19 @@ record Crossing(
     @Override
     public void prepare(Connection connection) throws IOException {
       if (direction == Direction.PUSH && kind != Kind.TWIN) {
-        Channel channel = Probes.open(connection);
-        try {
-          channel.exchangeDeclare(Topology.ownName(remote), "fanout", true, true, null);
-          channel.queueBind(remote, Topology.ownName(remote), "");
-          if (renewsLease) {
-            channel.basicGet(remote, false);
-          }
-        } finally {
-          channel.abort();
-        }
+        Channels.attempt(
+            connection,
+            own -> {
+              own.exchangeDeclare(Topology.ownName(remote), "fanout", true, true, null);
+              own.queueBind(remote, Topology.ownName(remote), "");
+              if (renewsLease) {
+                own.basicGet(remote, false);
+              }
+              return true;
+            });
       } else if (direction == Direction.PULL && kind == Kind.AUTO_DELETE && !protocol.isAmqp10()) {
         // An auto-delete queue that has never had a consumer outlives a failed connection.
-        Channel channel = Probes.open(connection);
-        try {
-          traffic.isPolling = channel.queueDeclarePassive(remote).getConsumerCount() == 0;
-        } finally {
-          channel.abort();
-        }
+        traffic.isPolling = new RemoteQueue(connection, remote).count().getConsumerCount() == 0;
       }
     }
 

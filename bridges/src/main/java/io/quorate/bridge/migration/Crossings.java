@@ -49,7 +49,7 @@ final class Crossings implements AutoCloseable {
   private static final long START_NANOS = System.nanoTime();
 
   private final Context context;
-  private final Migration first;
+
   private final QuorateSide quorate;
   private final RabbitSide rabbit;
   private final Probes probes;
@@ -66,16 +66,12 @@ final class Crossings implements AutoCloseable {
 
   Crossings(Context context, Migration migration) {
     this.context = context;
-    this.first = migration;
+
     this.quorate = new QuorateSide(context.broker());
     this.rabbit = new RabbitSide(context, migration.rabbit());
     this.probes = rabbit.probes();
     this.replies = new ReplyQueues(context, migration.rabbit());
     this.account = Account.ofNode(context.broker(), migration);
-  }
-
-  boolean isFor(Migration migration) {
-    return migration.continues(first);
   }
 
   @Override

@@ -8,7 +8,6 @@ import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -55,9 +54,7 @@ record Export(JsonNode file, Map<String, Topology> all) {
   }
 
   List<JsonNode> section(String name) {
-    List<JsonNode> items = new ArrayList<>();
-    file.path(name).forEach(items::add);
-    return items;
+    return file.path(name).valueStream().toList();
   }
 
   List<JsonNode> parameters(String component) {
@@ -250,10 +247,8 @@ record Export(JsonNode file, Map<String, Topology> all) {
   }
 
   private void remove(String section, Predicate<JsonNode> isRemoved) {
-    for (Iterator<JsonNode> items = file.path(section).iterator(); items.hasNext(); ) {
-      if (isRemoved.test(items.next())) {
-        items.remove();
-      }
+    if (file.path(section) instanceof ArrayNode items) {
+      items.removeIf(isRemoved);
     }
   }
 }

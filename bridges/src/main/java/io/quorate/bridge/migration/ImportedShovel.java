@@ -34,8 +34,12 @@ record ImportedShovel(JsonNode keys) {
 
   private Optional<BridgeUri> uri(String key) {
     JsonNode uris = keys.path(key);
+    return parse(uris.isArray() ? uris.path(0) : uris);
+  }
+
+  static Optional<BridgeUri> parse(JsonNode uri) {
     try {
-      return Optional.of(BridgeUri.parse((uris.isArray() ? uris.path(0) : uris).asText()));
+      return Optional.of(BridgeUri.parse(uri.asText()));
     } catch (IllegalArgumentException reportedByTheImport) {
       return Optional.empty();
     }

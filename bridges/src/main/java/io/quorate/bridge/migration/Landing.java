@@ -17,7 +17,6 @@ import io.quorate.bridge.migration.Lane.Kind;
 import io.quorate.frontend.core.routing.Purpose;
 import io.quorate.frontend.message.Addresses;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -317,16 +316,6 @@ final class Landing implements Destination {
     @Override
     public void onLater(Parcel sent, String reason) {
       listener().onLater(answered(sent), reason);
-    }
-
-    @Override
-    public void onPostponed(Parcel sent, Duration delay, String reason) {
-      listener().onPostponed(answered(sent), delay, reason);
-    }
-
-    @Override
-    public void onGivenUp(Parcel sent, String reason) {
-      listener().onGivenUp(answered(sent), reason);
     }
 
     @Override

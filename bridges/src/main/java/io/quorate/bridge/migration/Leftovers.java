@@ -29,10 +29,6 @@ import java.util.stream.Stream;
  */
 final class Leftovers {
 
-  private interface Step {
-    void take() throws IOException;
-  }
-
   private final QuorateSide quorate;
   private final Catalog catalog;
   private final Export export;
@@ -41,7 +37,7 @@ final class Leftovers {
   private final boolean isRunning;
 
   private final Set<Long> inRabbit = new HashSet<>();
-  private final List<Step> steps = new ArrayList<>();
+  private final List<Side.Change> steps = new ArrayList<>();
   private final List<String> removed = new ArrayList<>();
   private final List<String> inUse = new ArrayList<>();
 
@@ -107,8 +103,8 @@ final class Leftovers {
 
   /** After the import, so that no policy gives way to one that RabbitMQ has replaced too. */
   void remove() throws IOException {
-    for (Step step : steps) {
-      step.take();
+    for (Side.Change step : steps) {
+      step.make();
     }
     imported.sweep();
     imported.save();
@@ -151,7 +147,7 @@ final class Leftovers {
     return imported.has(key) && !inRabbit.contains(key);
   }
 
-  private void plan(String name, Step step) {
+  private void plan(String name, Side.Change step) {
     removed.add(name);
     steps.add(step);
   }

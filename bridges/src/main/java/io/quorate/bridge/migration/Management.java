@@ -28,8 +28,10 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -64,11 +66,8 @@ final class Management implements AutoCloseable {
 
   /** A path below {@code /api} with these names in the places of {@code %s}. */
   static String path(String form, String... names) {
-    List<String> encoded = new ArrayList<>();
-    for (String name : names) {
-      encoded.add(URLEncoder.encode(name, UTF_8).replace("+", "%20"));
-    }
-    return form.formatted(encoded.toArray());
+    return form.formatted(
+        Stream.of(names).map(name -> URLEncoder.encode(name, UTF_8).replace("+", "%20")).toArray());
   }
 
   /** Waits as long as possible for each reply, instead of trying another node early. */
@@ -83,6 +82,18 @@ final class Management implements AutoCloseable {
   /** A health check, which answers with the status 503 if it has found something. */
   JsonNode check(String name) throws IOException {
     return send(HttpMethod.GET, "/health/checks/" + name, null, true);
+  }
+
+  /** Sends a request without a body, for something that may be gone. The reply is empty then. */
+  Optional<JsonNode> sendIfFound(HttpMethod method, String path) throws IOException {
+    try {
+      return Optional.of(send(method, path, null));
+    } catch (RefusedException e) {
+      if (e.reason() != Reason.NOT_FOUND) {
+        throw e;
+      }
+      return Optional.empty();
+    }
   }
 
   JsonNode send(HttpMethod method, String path, @Nullable Object body) throws IOException {

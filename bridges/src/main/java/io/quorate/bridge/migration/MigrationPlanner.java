@@ -17,6 +17,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,11 +58,43 @@ public final class MigrationPlanner implements Planner {
   /** The revision of the ended migration after which no queue had extra room any more. */
   private volatile long narrowedRevision = -1;
 
-  private volatile @Nullable Crossings crossings;
-  private volatile @Nullable Migrator migrator;
-  private volatile @Nullable UseWatch watch;
+  private final Part<Crossings> crossings = new Part<>(Crossings::new, Crossings::close);
+  private final Part<Migrator> migrator = new Part<>(Migrator::new, Migrator::close);
+  private final Part<UseWatch> watch = new Part<>(UseWatch::new, UseWatch::close);
   private volatile Crossings.Result directed = Crossings.Result.NONE;
   private volatile Migrator.Result mirrored = Migrator.Result.NONE;
+
+  /** Has a worker while a migration runs, and a new one for other addresses or another start. */
+  private static final class Part<T> {
+    private final BiFunction<Context, Migration, T> open;
+    private final Consumer<T> close;
+    private @Nullable Migration first;
+    volatile @Nullable T worker;
+
+    Part(BiFunction<Context, Migration, T> open, Consumer<T> close) {
+      this.open = open;
+      this.close = close;
+    }
+
+    /** Returns the result of a round of the worker; empty without a migration. */
+    <R> Optional<R> run(
+        Context context,
+        @Nullable Migration migration,
+        BiFunction<T, Migration, @Nullable R> round) {
+      if (worker != null && (migration == null || first == null || !migration.continues(first))) {
+        close.accept(worker);
+        worker = null;
+      }
+      if (migration == null) {
+        return Optional.empty();
+      }
+      if (worker == null) {
+        first = migration;
+        worker = open.apply(context, migration);
+      }
+      return Optional.ofNullable(round.apply(worker, migration));
+    }
+  }
 
   /** Work that is repeated, one round at a time. Long rounds get long pauses. */
   private final class Rounds {
@@ -122,14 +156,14 @@ public final class MigrationPlanner implements Planner {
   public void tick(Context context) {
     Migration stored = Migration.in(context.broker().catalog());
     Migration running = stored == null || stored.phase().isOver() ? null : stored;
-    if (running != null || crossings != null) {
+    if (running != null || crossings.worker != null) {
       directing.start(() -> direct(context, running));
     }
     Migration led = running != null && context.leads().test(CATALOG) ? running : null;
-    if (led != null || migrator != null) {
+    if (led != null || migrator.worker != null) {
       mirroring.start(() -> mirror(context, led));
     }
-    if (running != null || watch != null) {
+    if (running != null || watch.worker != null) {
       watching.start(() -> watch(context, running));
     } else if (stored != null
         && stored.revision() != narrowedRevision
@@ -139,18 +173,10 @@ public final class MigrationPlanner implements Planner {
   }
 
   private void watch(Context context, @Nullable Migration migration) {
-    if (watch != null && (migration == null || !watch.isFor(migration))) {
-      watch.close();
-      watch = null;
-    }
-    if (migration == null) {
-      listed = null;
-      return;
-    }
-    if (watch == null) {
-      watch = new UseWatch(context, migration);
-    }
-    listed = watch.update(directed.interest());
+    listed =
+        watch
+            .run(context, migration, (one, running) -> one.update(directed.interest()))
+            .orElse(null);
   }
 
   private void narrow(Context context, Migration ended) {
@@ -165,42 +191,23 @@ public final class MigrationPlanner implements Planner {
 
   private void direct(Context context, @Nullable Migration migration) {
     List<BridgeSpec> before = directed.specs();
-    if (crossings != null && (migration == null || !crossings.isFor(migration))) {
-      crossings.close();
-      crossings = null;
-    }
-    if (migration == null) {
-      directed = Crossings.Result.NONE;
-    } else {
-      if (crossings == null) {
-        crossings = new Crossings(context, migration);
-      }
-      directed = crossings.update(migration, listed);
-    }
+    directed =
+        crossings
+            .run(context, migration, (one, running) -> one.update(running, listed))
+            .orElse(Crossings.Result.NONE);
     if (!directed.specs().equals(before)) {
       context.replan().run();
     }
   }
 
   private void mirror(Context context, @Nullable Migration migration) {
-    if (migrator != null && (migration == null || !migrator.isFor(migration))) {
-      migrator.close();
-      migrator = null;
-    }
-    if (migration == null) {
-      mirrored = Migrator.Result.NONE;
-      return;
-    }
-    if (migrator == null) {
-      migrator = new Migrator(context, migration);
-    }
-    mirrored = migrator.update(migration);
+    mirrored = migrator.run(context, migration, Migrator::update).orElse(Migrator.Result.NONE);
   }
 
   @Override
   public void close() {
     threads.shutdownNow();
-    Optional.ofNullable(crossings).ifPresent(Crossings::stop);
-    Optional.ofNullable(watch).ifPresent(UseWatch::close);
+    Optional.ofNullable(crossings.worker).ifPresent(Crossings::stop);
+    Optional.ofNullable(watch.worker).ifPresent(UseWatch::close);
   }
 }

@@ -52,7 +52,7 @@ final class Migrator implements AutoCloseable {
   }
 
   private final Context context;
-  private final Migration first;
+
   private final Account account;
   private final RabbitSide rabbit;
   private final QuorateSide quorate;
@@ -81,23 +81,19 @@ final class Migrator implements AutoCloseable {
 
   Migrator(Context context, Migration migration) {
     this.context = context;
-    this.first = migration;
+
     this.rabbit = new RabbitSide(context, migration.rabbit());
     this.quorate = new QuorateSide(context.broker());
     this.account = Account.ofRabbit(context.broker(), migration);
   }
 
-  boolean isFor(Migration migration) {
-    return migration.continues(first);
-  }
-
   /** Makes this cluster ready for the clients that move as soon as the start has returned. */
-  void prepare() throws IOException {
-    Map<String, Topology> there = mirror(first);
-    for (QueueDefinition queue : quorate.queues(first.vhosts())) {
+  void prepare(Migration migration) throws IOException {
+    Map<String, Topology> there = mirror(migration);
+    for (QueueDefinition queue : quorate.queues(migration.vhosts())) {
       new Limits(quorate).widen(queue, Limits.own(context.broker().catalog(), queue));
     }
-    new RetainedTopics(context, first).copy(there);
+    new RetainedTopics(context, migration).copy(there);
   }
 
   private Ledger ledger() throws IOException {
@@ -348,7 +344,7 @@ final class Migrator implements AutoCloseable {
   }
 
   private static String messagesOf(String vhost, String queue) {
-    return "the messages of queue '%s' in vhost '%s'".formatted(queue, vhost);
+    return "the messages of " + new QueueName(vhost, queue);
   }
 
   private void endAtOnce(Migration migration) throws IOException {

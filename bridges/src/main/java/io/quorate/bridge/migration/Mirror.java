@@ -34,10 +34,6 @@ final class Mirror {
    */
   record View(Side side, Topology topology, boolean takesAll) {}
 
-  private interface Change {
-    void make() throws IOException;
-  }
-
   private final String vhost;
 
   /** What both brokers have had: if one of them lacks it now, it is not new in the other. */
@@ -327,7 +323,7 @@ final class Mirror {
     return to.topology().exchanges().containsKey(name);
   }
 
-  private boolean attempt(View view, String verb, Object definition, Change change)
+  private boolean attempt(View view, String verb, Object definition, Side.Change change)
       throws IOException {
     List<Object> key = List.of(view.side().name(), verb, definition);
     if (refusals.containsKey(key)) {

@@ -16,7 +16,6 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 
 /**
  * Names what cannot cross between a RabbitMQ and this cluster. A <i>harm</i> loses or reorders the
@@ -297,15 +296,9 @@ final class Obstacles {
 
   /** For one URI, or a list of them. */
   private static boolean hasUri(JsonNode uris, Predicate<BridgeUri> isAffected) {
-    if (uris.isArray()) {
-      return StreamSupport.stream(uris.spliterator(), false)
-          .anyMatch(one -> hasUri(one, isAffected));
-    }
-    try {
-      return isAffected.test(BridgeUri.parse(uris.asText()));
-    } catch (IllegalArgumentException reportedByTheImport) {
-      return false;
-    }
+    return uris.isArray()
+        ? uris.valueStream().anyMatch(one -> hasUri(one, isAffected))
+        : ImportedShovel.parse(uris).filter(isAffected).isPresent();
   }
 
   private List<String> bridgesTo(Predicate<BridgeUri> isAffected) {

@@ -7,6 +7,7 @@ import com.rabbitmq.client.ShutdownSignalException;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.migration.Side.Counts;
 import io.quorate.bridge.net.BridgeUri;
+import io.quorate.bridge.remote.Channels;
 import io.quorate.bridge.remote.Connections;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -66,18 +67,18 @@ final class Probes implements AutoCloseable {
 
   private static Optional<String> bind(Connection connection, BindingDefinition one)
       throws IOException {
-    Channel channel = open(connection);
     try {
-      if (one.toQueue()) {
-        channel.queueBind(one.destination(), one.source(), one.routingKey(), one.arguments());
-      } else {
-        channel.exchangeBind(one.destination(), one.source(), one.routingKey(), one.arguments());
-      }
+      Channels.attempt(
+          connection,
+          own ->
+              one.toQueue()
+                  ? own.queueBind(
+                      one.destination(), one.source(), one.routingKey(), one.arguments())
+                  : own.exchangeBind(
+                      one.destination(), one.source(), one.routingKey(), one.arguments()));
       return Optional.empty();
     } catch (IOException e) {
       return Optional.of(Connections.reason(e));
-    } finally {
-      channel.abort();
     }
   }
 
@@ -133,10 +134,10 @@ final class Probes implements AutoCloseable {
       throws IOException {
     Map<String, Optional<Counts>> counts = new HashMap<>();
     long start = System.nanoTime();
-    Channel channel = open(connection);
+    Channel channel = Channels.open(connection);
     try {
       for (String queue : queues) {
-        channel = channel.isOpen() ? channel : open(connection);
+        channel = channel.isOpen() ? channel : Channels.open(connection);
         counts.put(queue, ask(channel, queue));
         if (System.nanoTime() - start > BUDGET_NANOS) {
           break;
@@ -158,9 +159,5 @@ final class Probes implements AutoCloseable {
       }
       throw e;
     }
-  }
-
-  static Channel open(Connection connection) throws IOException {
-    return connection.openChannel().orElseThrow(() -> new IOException("no channel is left"));
   }
 }

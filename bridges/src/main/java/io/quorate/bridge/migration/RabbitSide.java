@@ -217,13 +217,8 @@ final class RabbitSide implements Side, AutoCloseable {
   Map<QueueName, Use> uses(Set<QueueName> queues) throws IOException {
     Map<QueueName, Use> some = new HashMap<>();
     for (QueueName queue : queues) {
-      try {
-        some.put(queue, use(api.get(path("/queues/%s/%s?", queue.vhost(), queue.name()) + USE)));
-      } catch (RefusedException e) {
-        if (e.reason() != RefusedException.Reason.NOT_FOUND) {
-          throw e;
-        }
-      }
+      api.sendIfFound(HttpMethod.GET, path("/queues/%s/%s?", queue.vhost(), queue.name()) + USE)
+          .ifPresent(item -> some.put(queue, use(item)));
     }
     return some;
   }
@@ -287,11 +282,11 @@ final class RabbitSide implements Side, AutoCloseable {
     Map<QueueName, Integer> consumers = consumers();
     List<RemoteQueue> queues = new ArrayList<>();
     for (JsonNode item : api.get("/queues?enable_queue_totals=true&columns=vhost,name,messages")) {
-      String vhost = item.path("vhost").asText();
-      String name = item.path("name").asText();
-      if (vhosts.contains(vhost)) {
-        int count = consumers.getOrDefault(new QueueName(vhost, name), 0);
-        queues.add(new RemoteQueue(vhost, name, item.path("messages").asLong(), count));
+      QueueName name = QueueName.of(item);
+      if (vhosts.contains(name.vhost())) {
+        int count = consumers.getOrDefault(name, 0);
+        queues.add(
+            new RemoteQueue(name.vhost(), name.name(), item.path("messages").asLong(), count));
       }
     }
     return queues;
@@ -434,13 +429,7 @@ final class RabbitSide implements Side, AutoCloseable {
   }
 
   private void delete(String path) throws IOException {
-    try {
-      api.send(HttpMethod.DELETE, path, null);
-    } catch (RefusedException e) {
-      if (e.reason() != RefusedException.Reason.NOT_FOUND) {
-        throw e;
-      }
-    }
+    api.sendIfFound(HttpMethod.DELETE, path);
   }
 
   @Override

@@ -54,7 +54,7 @@ record RabbitSurvey(
     Migration stored = Migration.in(requests.broker().catalog());
     if (stored == null || stored.phase().isOver()) {
       try (Migrator migrator = new Migrator(requests.context().get(), migration)) {
-        migrator.prepare();
+        migrator.prepare(migration);
       }
     }
     return migration.toChange();

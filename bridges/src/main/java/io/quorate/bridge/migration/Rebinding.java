@@ -5,7 +5,7 @@ import static io.quorate.bridge.migration.Management.path;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
-import io.quorate.raftqueue.api.failure.RefusedException;
+import io.vertx.core.http.HttpMethod;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,13 +74,10 @@ record Rebinding(RabbitSide rabbit, String vhost, String queue) {
 
   private List<JsonNode> list(String form, String destination) throws IOException {
     List<JsonNode> items = new ArrayList<>();
-    try {
-      rabbit.api().get(path(form, vhost, destination)).forEach(items::add);
-    } catch (RefusedException e) {
-      if (e.reason() != RefusedException.Reason.NOT_FOUND) {
-        throw e;
-      }
-    }
+    rabbit
+        .api()
+        .sendIfFound(HttpMethod.GET, path(form, vhost, destination))
+        .ifPresent(all -> all.forEach(items::add));
     items.removeIf(item -> !RabbitSide.isOfClient(RabbitSide.binding(item)));
     return items;
   }

@@ -11,6 +11,11 @@ import java.io.IOException;
  */
 interface Side {
 
+  /** A change that is made later, or whose refusal is noted. */
+  interface Change {
+    void make() throws IOException;
+  }
+
   /** For texts. */
   String name();
 

@@ -43,18 +43,13 @@ final class UseWatch implements AutoCloseable {
     }
   }
 
-  private final Migration first;
   private final RabbitSide rabbit;
   private @Nullable Map<QueueName, RabbitSide.Use> listed;
   private long dueMs;
 
   UseWatch(Context context, Migration migration) {
-    this.first = migration;
-    this.rabbit = new RabbitSide(context, migration.rabbit());
-  }
 
-  boolean isFor(Migration migration) {
-    return migration.continues(first);
+    this.rabbit = new RabbitSide(context, migration.rabbit());
   }
 
   /** Returns the latest figures; null if RabbitMQ does not reply. */
