@@ -7,12 +7,12 @@ import java.util.regex.Pattern;
 /**
  * Decides whether a typed value is a text, an integer or a boolean. A key that the broker reads has
  * the type that the broker expects. With any other key, a value is no text only if it is printed
- * again as it was typed. The console has the same rules in {@code format.ts}.
+ * again as it was typed. The console has the same lists of settings in {@code format.ts}.
  */
 public final class TypedValues {
 
   /** Settings that are names, as keys of policies. Most are also arguments, with {@code x-}. */
-  private static final String TEXT_SETTINGS =
+  static final String TEXT_SETTINGS =
       "alternate-exchange|dead-letter-(exchange|routing-key)|deduplication-header|transform"
           + "|history-stream|federation-upstream(-set|-pattern)?|hash-(header|property)";
 
@@ -28,13 +28,15 @@ public final class TypedValues {
   /** These keys take a list of texts, or a single one. */
   private static final Pattern TEXTS_OF_BRIDGE = Pattern.compile("dest-(headers|secrets)");
 
+  /** Settings that are numbers, as arguments without their {@code x-}. */
+  static final String NUMBER_SETTINGS =
+      "message-ttl|expires|consumer-timeout|max-(in-memory-)?(length|bytes)|max-length-bytes"
+          + "|delivery-limit|max-(delivery-rate|priority|hops)|delayed-retry-(min|max)"
+          + "|cache-(size|ttl)|queue-version|quorum-(initial|target)-group-size"
+          + "|initial-cluster-size|stream-(max-segment|filter)-size-bytes|stream-partition-order";
+
   private static final Pattern NUMBER_KEY =
-      Pattern.compile(
-          "x-(message-ttl|expires|consumer-timeout|max-(in-memory-)?(length|bytes)|max-length-bytes"
-              + "|delivery-limit|max-(delivery-rate|priority|hops)|delayed-retry-(min|max)"
-              + "|cache-(size|ttl)|queue-version|quorum-(initial|target)-group-size"
-              + "|initial-cluster-size|stream-(max-segment|filter)-size-bytes"
-              + "|stream-partition-order|delay|sequence(-floor)?|producer-epoch)");
+      Pattern.compile("x-(" + NUMBER_SETTINGS + "|delay|sequence(-floor)?|producer-epoch)");
 
   /** The API carries numbers as doubles, which have every integer of 15 digits. */
   private static final Pattern DIGITS = Pattern.compile("-?[0-9]{1,15}");
