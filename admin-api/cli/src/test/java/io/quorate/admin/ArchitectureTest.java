@@ -13,6 +13,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.settings.ValueType;
 import io.quorate.raftqueue.settings.ValueTypes;
+import io.quorate.raftqueue.system.PlainText;
 import io.quorate.raftqueue.system.TextFile;
 import io.quorate.raftqueue.tls.ClientTls;
 import io.quorate.raftqueue.tls.ClusterKey;
@@ -51,6 +52,8 @@ class ArchitectureTest {
                           JavaClass.Predicates.type(ClusterKey.class)
                               .or(JavaClass.Predicates.type(ClientTls.class))
                               .or(JavaClass.Predicates.type(Release.class))
+                              // names are escaped as in the log
+                              .or(JavaClass.Predicates.type(PlainText.class))
                               // times are written as in the settings
                               .or(
                                   JavaClass.Predicates.belongToAnyOf(

@@ -1,5 +1,6 @@
 package io.quorate.admin.cli;
 
+import io.quorate.admin.cli.command.Subcommand;
 import java.io.PrintWriter;
 import java.util.Arrays;
 import java.util.TreeMap;
@@ -10,7 +11,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code quorate completion} */
 @Command(
@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
       "  quorate completion zsh > ~/.quorate.zsh      # then 'source ~/.quorate.zsh' in ~/.zshrc",
       "  quorate completion fish > ~/.config/fish/completions/quorate.fish"
     })
-final class CompletionCommand implements Runnable {
+final class CompletionCommand extends Subcommand {
 
   enum Shell {
     bash,
@@ -43,10 +43,6 @@ final class CompletionCommand implements Runnable {
 
       complete -c quorate -f
       """;
-
-  @Spec
-  @SuppressWarnings("NullAway.Init")
-  private CommandSpec spec;
 
   @Parameters(paramLabel = "SHELL", description = "bash, zsh or fish.")
   @SuppressWarnings("NullAway.Init")

@@ -30,9 +30,9 @@ import io.quorate.admin.cli.queue.QueueCommand;
 import io.quorate.admin.cli.queue.StreamCommand;
 import io.quorate.admin.cli.queue.TopCommand;
 import io.quorate.admin.cli.text.Screen;
-import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.cli.text.Terminal;
 import io.quorate.raftqueue.api.cluster.Release;
+import io.quorate.raftqueue.system.PlainText;
 import java.io.PrintWriter;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
@@ -268,14 +268,14 @@ public final class Quorate extends RootCommand implements Runnable {
     String text = Dashes.explain(e).lines().map(String::strip).collect(Collectors.joining(" "));
     e.getCommandLine()
         .getErr()
-        .println("quorate: " + Table.printable(text) + "; see " + command + " --help");
+        .println("quorate: " + PlainText.printable(text) + "; see " + command + " --help");
     return ExitCodes.USAGE;
   }
 
   private static int failed(Exception e, CommandLine line, CommandLine.ParseResult parsed)
       throws Exception {
     if (e instanceof AdminException refusal) {
-      line.getErr().println("quorate: " + Table.printable(refusal.text()));
+      line.getErr().println("quorate: " + PlainText.printable(refusal.text()));
       return refusal.exitCode();
     }
     throw e;

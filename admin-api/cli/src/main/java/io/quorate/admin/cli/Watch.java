@@ -3,8 +3,8 @@ package io.quorate.admin.cli;
 import io.quorate.admin.cli.client.AdminException;
 import io.quorate.admin.cli.client.ExitCodes;
 import io.quorate.admin.cli.text.Screen;
-import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.cli.text.Terminal;
+import io.quorate.raftqueue.system.PlainText;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
@@ -96,7 +96,7 @@ final class Watch implements IExecutionStrategy {
       return null;
     } catch (ExecutionException e) {
       if (e.getCause() instanceof AdminException failure) {
-        return "quorate: " + Table.printable(failure.text());
+        return "quorate: " + PlainText.printable(failure.text());
       }
       throw e;
     }

@@ -9,6 +9,7 @@ import io.quorate.admin.v1.DeleteVhostResponse;
 import io.quorate.admin.v1.RestoredDefinitions;
 import io.quorate.admin.v1.TrashEntry;
 import io.quorate.admin.v1.UndoOffer;
+import io.quorate.raftqueue.system.PlainText;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
@@ -58,7 +59,7 @@ public final class TrashText {
 
   static void print(TrashEntry entry, PrintWriter out) {
     BiConsumer<String, String> line =
-        (name, text) -> out.printf("%-10s %s%n", name + ":", Table.printable(text));
+        (name, text) -> out.printf("%-10s %s%n", name + ":", PlainText.printable(text));
     line.accept("Entry", entry.getId());
     line.accept("Queue", entry.getQueue() + " (" + entry.getType() + ")");
     line.accept("Vhost", vhost(entry));
@@ -114,7 +115,7 @@ public final class TrashText {
       RestoredDefinitions definitions,
       PrintWriter out) {
     out.println(
-        Table.printable(
+        PlainText.printable(
             String.format(
                 Locale.ROOT,
                 "restored %,d of %s into %squeue %s",
@@ -134,6 +135,6 @@ public final class TrashText {
           definitions.getBindings(),
           count(bindings, "binding"));
     }
-    definitions.getReasonsList().forEach(reason -> out.println("  " + Table.printable(reason)));
+    definitions.getReasonsList().forEach(reason -> out.println("  " + PlainText.printable(reason)));
   }
 }

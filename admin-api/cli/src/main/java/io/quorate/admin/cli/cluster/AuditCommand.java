@@ -1,6 +1,6 @@
 package io.quorate.admin.cli.cluster;
 
-import io.quorate.admin.cli.command.RootCommand;
+import io.quorate.admin.cli.command.Subcommand;
 import io.quorate.admin.cli.text.Durations;
 import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.v1.DiagnosisServiceGrpc;
@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
 
 /** {@code quorate audit} */
 @Command(
@@ -22,11 +21,7 @@ import picocli.CommandLine.ParentCommand;
       "It reads the audit lines of all nodes, and prints the oldest first."
     },
     footer = {"  quorate audit orders", "  quorate audit PurgeQueue --since 48h"})
-public final class AuditCommand implements Runnable {
-
-  @ParentCommand
-  @SuppressWarnings("NullAway.Init")
-  private RootCommand root;
+public final class AuditCommand extends Subcommand {
 
   @Parameters(
       arity = "0..1",

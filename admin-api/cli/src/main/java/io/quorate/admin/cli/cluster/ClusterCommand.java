@@ -26,6 +26,7 @@ import io.quorate.admin.v1.RecoverRequest;
 import io.quorate.admin.v1.RecoverResponse;
 import io.quorate.admin.v1.UpgradeRequest;
 import io.quorate.admin.v1.UpgradeResponse;
+import io.quorate.raftqueue.system.PlainText;
 import io.quorate.raftqueue.tls.ClusterKey;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -64,10 +65,12 @@ public final class ClusterCommand extends CommandGroup {
 
   private static void print(GetStatusResponse status, PrintWriter out) {
     out.printf("Health:  %s%n", EnumNames.of(status.getHealth()));
-    status.getProblemsList().forEach(text -> out.println("         - " + Table.printable(text)));
+    status
+        .getProblemsList()
+        .forEach(text -> out.println("         - " + PlainText.printable(text)));
     status.getNamedProblemsList().stream()
         .filter(problem -> !problem.getFailure())
-        .forEach(problem -> out.println("Notice:  " + Table.printable(problem.getText())));
+        .forEach(problem -> out.println("Notice:  " + PlainText.printable(problem.getText())));
     out.printf("Shards:  %d of %d available%n", status.getShardsAvailable(), status.getShards());
     out.printf("Queues:  %d%n", status.getQueues());
     out.println("Spare:   " + spare(status.getNodesToLose()));
@@ -79,7 +82,7 @@ public final class ClusterCommand extends CommandGroup {
     out.printf("Source:  node %d, version %s%n", status.getAnsweredBy(), status.getVersion());
     status.getCopiesList().forEach(copy -> out.println("Moving:  " + describe(copy)));
     if (!status.getBalance().isEmpty()) {
-      out.println("Balance: " + Table.printable(status.getBalance()));
+      out.println("Balance: " + PlainText.printable(status.getBalance()));
     }
     status.getMovingQueuesList().forEach(queue -> out.println("Moving:  " + describe(queue)));
     if (status.hasNextLevel()) {
@@ -91,7 +94,7 @@ public final class ClusterCommand extends CommandGroup {
           waits ? " when all nodes support that" : ": quorate cluster upgrade");
       status
           .getUpgradeObstaclesList()
-          .forEach(text -> out.println("         - " + Table.printable(text)));
+          .forEach(text -> out.println("         - " + PlainText.printable(text)));
     }
     out.println();
     NodeCommand.table(status.getNodesList(), false).print(out);
@@ -122,7 +125,7 @@ public final class ClusterCommand extends CommandGroup {
   }
 
   private static String describe(MovingQueue queue) {
-    return Table.printable(
+    return PlainText.printable(
         "queue '%s' in '%s' from shard %d to %d: %s"
             .formatted(
                 queue.getName(),
@@ -135,7 +138,7 @@ public final class ClusterCommand extends CommandGroup {
   static String describe(Copy copy) {
     String what = "%s to node %d".formatted(ShardCommand.name(copy.getShard()), copy.getNode());
     if (!copy.getWaits().isEmpty()) {
-      return what + ": waits, since " + Table.printable(copy.getWaits());
+      return what + ": waits, since " + PlainText.printable(copy.getWaits());
     }
     if (copy.getTotalBytes() > 0 && copy.getSentBytes() >= copy.getTotalBytes()) {
       // Comparing or installing takes a time that the rate does not predict.
@@ -277,7 +280,7 @@ public final class ClusterCommand extends CommandGroup {
           out ->
               out.printf(
                   "Saved the cluster in %s: %d files, %.1f MiB, %.1f s%n",
-                  Table.printable(directory.toString()),
+                  PlainText.printable(directory.toString()),
                   target.files(),
                   target.bytes() / (double) (1 << 20),
                   (System.nanoTime() - start) / 1e9),

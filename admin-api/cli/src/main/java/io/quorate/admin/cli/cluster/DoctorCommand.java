@@ -1,15 +1,14 @@
 package io.quorate.admin.cli.cluster;
 
 import io.quorate.admin.cli.client.AdminException;
-import io.quorate.admin.cli.command.RootCommand;
-import io.quorate.admin.cli.text.Table;
+import io.quorate.admin.cli.command.Subcommand;
 import io.quorate.admin.v1.DiagnosisServiceGrpc;
 import io.quorate.admin.v1.ListFindingsRequest;
 import io.quorate.admin.v1.ListFindingsResponse;
 import io.quorate.admin.v1.ListFindingsResponse.Finding;
+import io.quorate.raftqueue.system.PlainText;
 import java.io.PrintWriter;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.ParentCommand;
 
 /** {@code quorate doctor} */
 @Command(
@@ -19,11 +18,7 @@ import picocli.CommandLine.ParentCommand;
       "",
       "It changes nothing. It fails if a finding has another severity than 'info'."
     })
-public final class DoctorCommand implements Runnable {
-
-  @ParentCommand
-  @SuppressWarnings("NullAway.Init")
-  private RootCommand root;
+public final class DoctorCommand extends Subcommand {
 
   @Override
   public void run() {
@@ -44,8 +39,8 @@ public final class DoctorCommand implements Runnable {
       out.printf("No findings.%n");
     }
     for (Finding finding : reply.getFindingsList()) {
-      out.printf("%-9s %s%n", finding.getSeverity() + ":", Table.printable(finding.getText()));
-      out.printf("%-9s %s%n", "", Table.printable(finding.getRemedy()));
+      out.printf("%-9s %s%n", finding.getSeverity() + ":", PlainText.printable(finding.getText()));
+      out.printf("%-9s %s%n", "", PlainText.printable(finding.getRemedy()));
     }
     out.printf("%nNo node can see the following, so check it yourself:%n");
     reply.getNotCheckedList().forEach(step -> out.println("  - " + step));

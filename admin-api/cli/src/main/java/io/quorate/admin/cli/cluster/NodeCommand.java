@@ -125,8 +125,9 @@ public final class NodeCommand extends CommandGroup {
                       + " show the progress. Without --wait there is no time limit.")
           boolean awaitsJobs) {
     try (AdminClient client = root.connect()) {
+      StatusWait status = newWait(client, wait);
       if (awaitsJobs) {
-        NodeJobs.requireSupport(status(client));
+        NodeJobs.requireSupport(status.read());
       }
       set(plan, node, NodeState.NODE_STATE_DRAINING, "is draining");
       if (plan || (wait == null && !awaitsJobs)) {
@@ -134,9 +135,9 @@ public final class NodeCommand extends CommandGroup {
       }
       if (awaitsJobs) {
         Notes notes = beginNotes();
-        await(client, wait, JOBS_POLL_MS, status -> notes.show(whyNotIdle(client, status, node)));
+        status.await(JOBS_POLL_MS, () -> notes.show(whyNotIdle(client, status.read(), node)));
       } else {
-        GetStatusResponse last = await(client, wait, POLL_MS, status -> whyNotToStop(status, node));
+        GetStatusResponse last = status.await(POLL_MS, () -> whyNotToStop(status.read(), node));
         NodeJobs.mention(root, client, last, node);
       }
       root.printNote("node " + node + " can be stopped now");
@@ -253,36 +254,18 @@ public final class NodeCommand extends CommandGroup {
   private GetStatusResponse await(
       @Nullable Duration limit, Function<GetStatusResponse, @Nullable String> obstacle) {
     try (AdminClient client = root.connect()) {
-      return await(client, limit, POLL_MS, obstacle);
+      StatusWait status = newWait(client, limit);
+      return status.await(POLL_MS, () -> obstacle.apply(status.read()));
     }
   }
 
-  private static GetStatusResponse await(
-      AdminClient client,
-      @Nullable Duration limit,
-      long pollMs,
-      Function<GetStatusResponse, @Nullable String> obstacle) {
-    long begin = System.nanoTime();
-    try {
-      while (true) {
-        GetStatusResponse status = status(client);
-        String left = obstacle.apply(status);
-        if (left == null) {
-          return status;
-        }
-        if (limit != null && System.nanoTime() - begin >= limit.toNanos()) {
-          throw AdminException.failed(left + "; the work goes on: see 'quorate cluster status'");
-        }
-        Thread.sleep(pollMs);
-      }
-    } catch (InterruptedException e) {
-      throw AdminException.failed("interrupted; the work goes on: see 'quorate cluster status'");
-    }
-  }
-
-  private static GetStatusResponse status(AdminClient client) {
-    return client.call(
-        ClusterServiceGrpc.getGetStatusMethod(), GetStatusRequest.getDefaultInstance());
+  private static StatusWait newWait(AdminClient client, @Nullable Duration limit) {
+    return new StatusWait(
+        client,
+        GetStatusRequest.getDefaultInstance(),
+        limit,
+        reason ->
+            AdminException.failed(reason + "; the work goes on: see 'quorate cluster status'"));
   }
 
   private SetNodeStateResponse request(boolean plan, int node, NodeState state) {

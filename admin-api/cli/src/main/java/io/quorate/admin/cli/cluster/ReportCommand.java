@@ -7,10 +7,9 @@ import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.client.AdminException;
 import io.quorate.admin.cli.client.ExitCodes;
 import io.quorate.admin.cli.command.PrivateFile;
-import io.quorate.admin.cli.command.RootCommand;
+import io.quorate.admin.cli.command.Subcommand;
 import io.quorate.admin.cli.text.Durations;
 import io.quorate.admin.cli.text.ProtoJson;
-import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.v1.ClusterServiceGrpc;
 import io.quorate.admin.v1.DiagnosisServiceGrpc;
 import io.quorate.admin.v1.GetReportRequest;
@@ -18,6 +17,7 @@ import io.quorate.admin.v1.GetReportResponse;
 import io.quorate.admin.v1.GetStatusRequest;
 import io.quorate.admin.v1.ListShardsRequest;
 import io.quorate.admin.v1.ShardServiceGrpc;
+import io.quorate.raftqueue.system.PlainText;
 import io.quorate.raftqueue.system.TextFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -32,7 +32,6 @@ import java.util.zip.ZipOutputStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
 
 /** {@code quorate report} */
 @Command(
@@ -42,11 +41,7 @@ import picocli.CommandLine.ParentCommand;
       "",
       "It has the status, the definitions, and each node's versions, settings, metrics, recent log and threads. It has names, but no passwords, tokens or messages."
     })
-public final class ReportCommand implements Runnable {
-
-  @ParentCommand
-  @SuppressWarnings("NullAway.Init")
-  private RootCommand root;
+public final class ReportCommand extends Subcommand {
 
   @Parameters(
       paramLabel = "FILE",
@@ -75,7 +70,7 @@ public final class ReportCommand implements Runnable {
           : e;
     }
     root.print(
-        out -> out.println(Table.printable("wrote " + target)),
+        out -> out.println(PlainText.printable("wrote " + target)),
         () -> new Gson().toJsonTree(Map.of("file", target.toString(), "gaps", gaps)));
     gaps.forEach(root::printNote);
   }

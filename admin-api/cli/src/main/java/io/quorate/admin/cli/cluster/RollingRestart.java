@@ -4,7 +4,6 @@ import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.client.AdminException;
 import io.quorate.admin.cli.client.ExitCodes;
 import io.quorate.admin.cli.command.RootCommand;
-import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.cli.text.Words;
 import io.quorate.admin.v1.ClusterServiceGrpc;
 import io.quorate.admin.v1.GetStatusRequest;
@@ -13,6 +12,7 @@ import io.quorate.admin.v1.Health;
 import io.quorate.admin.v1.Node;
 import io.quorate.admin.v1.NodeState;
 import io.quorate.admin.v1.SetNodeStateRequest;
+import io.quorate.raftqueue.system.PlainText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +28,7 @@ final class RollingRestart {
 
   private final RootCommand root;
   private final AdminClient client;
-  private final @Nullable Duration limit;
+  private final StatusWait waits;
   private final boolean awaitsJobs;
 
   /** The nodes that are not done yet, of which the first has its turn. */
@@ -42,7 +42,9 @@ final class RollingRestart {
       RootCommand root, AdminClient client, @Nullable Duration limit, boolean awaitsJobs) {
     this.root = root;
     this.client = client;
-    this.limit = limit;
+    this.waits =
+        new StatusWait(
+            client, GetStatusRequest.newBuilder().setUsage(true).build(), limit, this::stopped);
     this.awaitsJobs = awaitsJobs;
   }
 
@@ -52,7 +54,7 @@ final class RollingRestart {
    * @param chosen empty for all nodes
    */
   GetStatusResponse run(List<Integer> chosen) {
-    GetStatusResponse status = status();
+    GetStatusResponse status = waits.read();
     List<Integer> all = status.getNodesList().stream().map(Node::getId).toList();
     if (!all.containsAll(chosen)) {
       throw AdminException.failed(
@@ -81,7 +83,7 @@ final class RollingRestart {
     long askedNanos = System.nanoTime();
     root.printNote(
         "restart node %d on %s now, as with 'systemctl restart quorate'"
-            .formatted(number, Table.printable(node.getHost())));
+            .formatted(number, PlainText.printable(node.getHost())));
     await(
         status ->
             hasStartedSince(nodeOf(status, number), askedNanos)
@@ -129,12 +131,6 @@ final class RollingRestart {
         .orElse(Node.getDefaultInstance());
   }
 
-  private GetStatusResponse status() {
-    return client.call(
-        ClusterServiceGrpc.getGetStatusMethod(),
-        GetStatusRequest.newBuilder().setUsage(true).build());
-  }
-
   private void setState(int node, NodeState state) {
     try {
       client.call(
@@ -147,29 +143,19 @@ final class RollingRestart {
 
   /** The node that restarts may be the only endpoint, so its silence or refusal is no failure. */
   private GetStatusResponse await(Function<GetStatusResponse, @Nullable String> obstacle) {
-    long begin = System.nanoTime();
     Notes notes = new Notes(root);
-    while (true) {
-      String reason;
-      try {
-        GetStatusResponse status = status();
-        reason = obstacle.apply(status);
-        if (reason == null) {
-          return status;
-        }
-      } catch (AdminException e) {
-        reason = e.exitCode() == ExitCodes.UNREACHABLE ? "no node replies" : e.text();
-      }
-      if (limit != null && System.nanoTime() - begin >= limit.toNanos()) {
-        throw stopped(reason);
-      }
-      notes.show("waiting: " + Table.printable(reason));
-      try {
-        Thread.sleep(POLL_MS);
-      } catch (InterruptedException e) {
-        throw stopped("interrupted");
-      }
-    }
+    return waits.await(
+        POLL_MS,
+        () -> {
+          String reason;
+          try {
+            reason = obstacle.apply(waits.read());
+          } catch (AdminException e) {
+            reason = e.exitCode() == ExitCodes.UNREACHABLE ? "no node replies" : e.text();
+          }
+          notes.show(reason == null ? null : "waiting: " + reason);
+          return reason;
+        });
   }
 
   private AdminException stopped(String reason) {

@@ -12,6 +12,7 @@ import io.quorate.admin.v1.ReloadSettingsRequest;
 import io.quorate.admin.v1.SetSettingRequest;
 import io.quorate.admin.v1.Setting;
 import io.quorate.admin.v1.SettingServiceGrpc;
+import io.quorate.raftqueue.system.PlainText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -131,7 +132,7 @@ public final class SettingsCommand extends CommandGroup {
                 .forEach(
                     one ->
                         out.printf(
-                            "node %d: %s%n", one.getNode(), Table.printable(one.getText()))));
+                            "node %d: %s%n", one.getNode(), PlainText.printable(one.getText()))));
     List<Integer> failed =
         reply.getNodesList().stream()
             .filter(one -> !one.getDone())

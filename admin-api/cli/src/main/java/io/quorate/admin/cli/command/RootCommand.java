@@ -9,6 +9,7 @@ import io.quorate.admin.cli.client.Connector;
 import io.quorate.admin.cli.text.ProtoJson;
 import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.cli.text.Terminal;
+import io.quorate.raftqueue.system.PlainText;
 import java.io.PrintWriter;
 import java.util.Locale;
 import java.util.Map;
@@ -69,7 +70,7 @@ public abstract class RootCommand {
 
   /** As {@link #print}, for one line of text. */
   public void printLine(Message reply, String line) {
-    print(reply, out -> out.println(Table.printable(line)));
+    print(reply, out -> out.println(PlainText.printable(line)));
   }
 
   /**
@@ -137,7 +138,7 @@ public abstract class RootCommand {
           out ->
               Stream.of(done.apply(reply), undo.apply(reply))
                   .filter(Objects::nonNull)
-                  .map(Table::printable)
+                  .map(PlainText::printable)
                   .forEach(out::println));
     }
   }
@@ -151,7 +152,7 @@ public abstract class RootCommand {
 
   private boolean isConfirmed(String loss) {
     String answer =
-        terminal.ask(Table.printable("This will " + loss + ". Continue? [y/N] "), false);
+        terminal.ask(PlainText.printable("This will " + loss + ". Continue? [y/N] "), false);
     return answer != null && Set.of("y", "yes").contains(answer.strip().toLowerCase(Locale.ROOT));
   }
 
@@ -161,7 +162,7 @@ public abstract class RootCommand {
 
   /** Prints a note to the standard error. */
   public void printNote(String text) {
-    spec.commandLine().getErr().println("quorate: " + Table.printable(text));
+    spec.commandLine().getErr().println("quorate: " + PlainText.printable(text));
   }
 
   public AdminClient connect() {

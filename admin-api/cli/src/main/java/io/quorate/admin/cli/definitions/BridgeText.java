@@ -9,6 +9,7 @@ import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.v1.Bridge;
 import io.quorate.admin.v1.ListBridgesResponse;
 import io.quorate.admin.v1.Parameter;
+import io.quorate.raftqueue.system.PlainText;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,9 +45,10 @@ final class BridgeText {
       JsonElement value = ProtoJson.toJson(parameter).get("value");
       if (value instanceof JsonObject settings) {
         new TreeMap<>(settings.asMap())
-            .forEach((key, one) -> out.println(Table.printable(key + "=" + Arguments.text(one))));
+            .forEach(
+                (key, one) -> out.println(PlainText.printable(key + "=" + Arguments.text(one))));
       } else {
-        out.println(Table.printable(value.toString()));
+        out.println(PlainText.printable(value.toString()));
       }
       out.println();
     }
@@ -73,7 +75,7 @@ final class BridgeText {
         .print(out);
     for (Bridge bridge : bridges) {
       if (!bridge.getReason().isEmpty()) {
-        out.println(Table.printable(bridge.getName() + ": " + bridge.getReason()));
+        out.println(PlainText.printable(bridge.getName() + ": " + bridge.getReason()));
       }
     }
   }

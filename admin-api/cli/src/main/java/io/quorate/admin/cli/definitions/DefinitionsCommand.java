@@ -19,6 +19,7 @@ import io.quorate.admin.v1.ImportDefinitionsRequest;
 import io.quorate.admin.v1.ImportDefinitionsResponse;
 import io.quorate.admin.v1.ImportProgress;
 import io.quorate.admin.v1.ImportReport;
+import io.quorate.raftqueue.system.PlainText;
 import io.quorate.raftqueue.system.TextFile;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -202,7 +203,7 @@ public final class DefinitionsCommand extends CommandGroup {
     if (!texts.isEmpty()) {
       out.println();
       out.println(title);
-      texts.forEach(text -> out.println("- " + Table.printable(text)));
+      texts.forEach(text -> out.println("- " + PlainText.printable(text)));
     }
   }
 }

@@ -15,6 +15,7 @@ import io.quorate.admin.v1.MigrationSide;
 import io.quorate.admin.v1.MigrationTally;
 import io.quorate.admin.v1.StartMigrationRequest;
 import io.quorate.admin.v1.StartMigrationResponse;
+import io.quorate.raftqueue.system.PlainText;
 import io.quorate.raftqueue.system.TextFile;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -225,7 +226,7 @@ public final class MigrateCommand extends CommandGroup {
         last,
         out -> {
           out.println(
-              Table.printable(headline(last))
+              PlainText.printable(headline(last))
                   + (isOver(last) ? "" : " 'quorate migrate status --watch' shows its end."));
           DefinitionsCommand.print("Problems:", last.getProblemsList(), out);
           printAccount(last, out);
@@ -275,7 +276,7 @@ public final class MigrateCommand extends CommandGroup {
   }
 
   private static void print(Migration migration, PrintWriter out) {
-    out.println(Table.printable(headline(migration)));
+    out.println(PlainText.printable(headline(migration)));
     printAccount(migration, out);
     if (isOver(migration)) {
       DefinitionsCommand.print("Problems:", migration.getProblemsList(), out);

@@ -5,6 +5,7 @@ import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.v1.ListFlowsResponse;
 import io.quorate.admin.v1.ListFlowsResponse.Flow;
 import io.quorate.admin.v1.ListFlowsResponse.UnroutableKey;
+import io.quorate.raftqueue.system.PlainText;
 import java.io.PrintWriter;
 import java.util.Locale;
 import java.util.function.Predicate;
@@ -29,7 +30,7 @@ public final class FlowText {
   }
 
   static void printOfExchange(String name, ListFlowsResponse reply, PrintWriter out) {
-    out.println("Exchange: " + Table.printable(ExchangeCommand.nameOf(name)));
+    out.println("Exchange: " + PlainText.printable(ExchangeCommand.nameOf(name)));
     if (reply.getFlowsCount() == 0) {
       out.println("No client has published to it lately.");
     }
@@ -51,7 +52,7 @@ public final class FlowText {
     out.println(
         reply.getFlowsCount() == 0
             ? "No open connection of this name has published or consumed a message."
-            : "Client: " + Table.printable(client(reply.getFlows(0))));
+            : "Client: " + PlainText.printable(client(reply.getFlows(0))));
     print(byChannel(reply, IS_PUBLISHED).left("PUBLISHED TO", FlowText::exchange), out);
     print(byChannel(reply, IS_ROUTED).left("FILLS QUEUE", Flow::getQueue), out);
     print(byChannel(reply, IS_DELIVERED).left("CONSUMED FROM", Flow::getQueue), out);

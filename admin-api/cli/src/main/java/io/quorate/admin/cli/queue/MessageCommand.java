@@ -3,6 +3,7 @@ package io.quorate.admin.cli.queue;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
+import io.grpc.MethodDescriptor;
 import io.quorate.admin.Structs;
 import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.client.AdminException;
@@ -270,18 +271,9 @@ public final class MessageCommand extends CommandGroup {
             .setMaxMessages(limit)
             .setRelease(release == null ? ReleaseMode.RELEASE_MODE_REQUEUE : release.mode())
             .build();
-    PeekMessagesRequest peek =
-        PeekMessagesRequest.newBuilder()
-            .setVhost(vhost.name)
-            .setQueue(queue)
-            .setMaxMessages(1)
-            .build();
-    GetMessagesResponse reply;
-    try (AdminClient client = root.connect()) {
-      // finds a node that replies: messages must not be lost with a reply that comes too late
-      client.call(MessageServiceGrpc.getPeekMessagesMethod(), peek);
-      reply = client.callOnce(MessageServiceGrpc.getGetMessagesMethod(), request);
-    }
+    // Messages must not be lost with a reply that comes too late.
+    GetMessagesResponse reply =
+        callOnce(vhost, queue, MessageServiceGrpc.getGetMessagesMethod(), request);
     root.print(reply, out -> MessageText.print(reply.getMessagesList(), out));
   }
 
@@ -382,9 +374,21 @@ public final class MessageCommand extends CommandGroup {
             .setQueue(queue)
             .setKey(key)
             .build();
-    CancelDelayedMessagesResponse reply;
+    // A second cancellation would find nothing.
+    CancelDelayedMessagesResponse reply =
+        callOnce(vhost, queue, MessageServiceGrpc.getCancelDelayedMessagesMethod(), request);
+    if (!reply.getCancelled()) {
+      throw AdminException.failed(
+          "nothing is cancelled: expected a delayed message with key '%s' in queue '%s'"
+              .formatted(key, queue));
+    }
+    root.printLine(reply, "cancelled");
+  }
+
+  /** Makes a call that must not be repeated, at a node that has just replied about the queue. */
+  private <Q, R> R callOnce(
+      VhostOption vhost, String queue, MethodDescriptor<Q, R> method, Q request) {
     try (AdminClient client = root.connect()) {
-      // finds a node that replies: a second cancellation would find nothing
       client.call(
           MessageServiceGrpc.getPeekMessagesMethod(),
           PeekMessagesRequest.newBuilder()
@@ -393,14 +397,8 @@ public final class MessageCommand extends CommandGroup {
               .setMaxMessages(1)
               .setMaxBodyBytes(0)
               .build());
-      reply = client.callOnce(MessageServiceGrpc.getCancelDelayedMessagesMethod(), request);
+      return client.callOnce(method, request);
     }
-    if (!reply.getCancelled()) {
-      throw AdminException.failed(
-          "nothing is cancelled: expected a delayed message with key '%s' in queue '%s'"
-              .formatted(key, queue));
-    }
-    root.printLine(reply, "cancelled");
   }
 
   private String read(Steps steps, String vhost, AdminClient client) {

@@ -1,9 +1,9 @@
 package io.quorate.admin.cli.queue;
 
 import io.quorate.admin.cli.text.Durations;
-import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.v1.FindMessagesRequest;
 import io.quorate.admin.v1.FindMessagesResponse;
+import io.quorate.raftqueue.system.PlainText;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.time.OffsetDateTime;
@@ -76,12 +76,12 @@ final class MessageFind {
 
   static void print(FindMessagesResponse found, PrintWriter out) {
     for (FindMessagesResponse.Story story : found.getStoriesList()) {
-      out.println(Table.printable(title(story)));
+      out.println(PlainText.printable(title(story)));
       for (FindMessagesResponse.Step step : story.getStepsList()) {
         String time = TIME.format(Instant.ofEpochMilli(step.getTimeMs()));
-        out.println("  " + time + "  " + Table.printable(step.getText()));
+        out.println("  " + time + "  " + PlainText.printable(step.getText()));
       }
-      story.getNotesList().forEach(note -> out.println("  Note: " + Table.printable(note)));
+      story.getNotesList().forEach(note -> out.println("  Note: " + PlainText.printable(note)));
       out.println();
     }
     if (found.getStoriesCount() == 0) {
@@ -93,7 +93,7 @@ final class MessageFind {
     if (found.hasCoveredSinceMs()) {
       out.println("The records reach back to " + Durations.moment(found.getCoveredSinceMs()) + ".");
     }
-    found.getGapsList().forEach(gap -> out.println("Gap: " + Table.printable(gap)));
+    found.getGapsList().forEach(gap -> out.println("Gap: " + PlainText.printable(gap)));
   }
 
   private static String title(FindMessagesResponse.Story story) {

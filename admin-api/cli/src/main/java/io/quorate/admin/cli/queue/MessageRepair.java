@@ -8,11 +8,11 @@ import io.quorate.admin.cli.command.CommandGroup;
 import io.quorate.admin.cli.command.Deletion;
 import io.quorate.admin.cli.command.RootCommand;
 import io.quorate.admin.cli.command.VhostOption;
-import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.v1.MessageServiceGrpc;
 import io.quorate.admin.v1.RepairAction;
 import io.quorate.admin.v1.RepairMessagesRequest;
 import io.quorate.admin.v1.RepairMessagesResponse;
+import io.quorate.raftqueue.system.PlainText;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -111,13 +111,13 @@ final class MessageRepair {
     root.print(
         result,
         out -> {
-          out.println(Table.printable(line));
+          out.println(PlainText.printable(line));
           result
               .getSkippedList()
               .forEach(
                   one ->
                       out.println(
-                          Table.printable(
+                          PlainText.printable(
                               "skipped %d: %s".formatted(one.getPosition(), one.getText()))));
         });
     long skipped = result.getSkippedTotal();

@@ -10,10 +10,10 @@ import com.google.protobuf.Struct;
 import io.quorate.admin.cli.command.Arguments;
 import io.quorate.admin.cli.text.EnumNames;
 import io.quorate.admin.cli.text.ProtoJson;
-import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.cli.text.Words;
 import io.quorate.admin.v1.Message;
 import io.quorate.admin.v1.PeekedMessage;
+import io.quorate.raftqueue.system.PlainText;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -91,7 +91,7 @@ final class MessageText {
       head.add(Words.count(message.getBodyBytes(), "byte"));
       head.removeIf(String::isEmpty);
       out.println(
-          (i == 0 ? "" : System.lineSeparator()) + Table.printable(String.join(", ", head)));
+          (i == 0 ? "" : System.lineSeparator()) + PlainText.printable(String.join(", ", head)));
       print(message.getProperties(), out);
       print(message.getBody(), message.getBodyBytes(), out);
     }
@@ -108,7 +108,7 @@ final class MessageText {
   }
 
   private static String property(String name, JsonElement value) {
-    return Table.printable(name + ": " + Arguments.text(value));
+    return PlainText.printable(name + ": " + Arguments.text(value));
   }
 
   private static void print(ByteString body, long size, PrintWriter out) {
@@ -155,7 +155,7 @@ final class MessageText {
   }
 
   private static String printable(String line) {
-    return Table.printable(line.replace("\t", "    "));
+    return PlainText.printable(line.replace("\t", "    "));
   }
 
   /** Sixteen in a line, with the characters that they may be. */

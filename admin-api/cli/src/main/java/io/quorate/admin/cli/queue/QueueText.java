@@ -10,6 +10,7 @@ import io.quorate.admin.v1.Queue;
 import io.quorate.admin.v1.QueueStats;
 import io.quorate.admin.v1.StreamStats;
 import io.quorate.admin.v1.UnusedSetting;
+import io.quorate.raftqueue.system.PlainText;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;
@@ -68,22 +69,22 @@ final class QueueText {
 
   static void print(GetQueueResponse reply, PrintWriter out) {
     Queue queue = reply.getQueue();
-    out.println("Queue:     " + Table.printable(queue.getName()));
-    out.println("Vhost:     " + Table.printable(queue.getVhost()));
+    out.println("Queue:     " + PlainText.printable(queue.getName()));
+    out.println("Vhost:     " + PlainText.printable(queue.getVhost()));
     out.println("Kind:      " + kind(queue));
     if (!queue.getPolicy().isEmpty()) {
-      out.println("Policy:    " + Table.printable(queue.getPolicy()));
+      out.println("Policy:    " + PlainText.printable(queue.getPolicy()));
     }
     if (!queue.getOperatorPolicy().isEmpty()) {
-      out.println("Operator:  " + Table.printable(queue.getOperatorPolicy()));
+      out.println("Operator:  " + PlainText.printable(queue.getOperatorPolicy()));
     }
     if (!queue.getProblem().isEmpty()) {
-      out.println("Problem:   " + Table.printable(queue.getProblem()));
+      out.println("Problem:   " + PlainText.printable(queue.getProblem()));
     }
     for (UnusedSetting unused : queue.getSettingsWithoutEffectList()) {
       String origin = unused.getPolicy().isEmpty() ? "" : " of policy '" + unused.getPolicy() + "'";
       String text = unused.getKey() + origin + " has no effect, because " + unused.getReason();
-      out.println("Unused:    " + Table.printable(text));
+      out.println("Unused:    " + PlainText.printable(text));
     }
     if (queue.hasStream()) {
       printStream(queue.getStats(), queue.getStream(), out);

@@ -1,9 +1,7 @@
 package io.quorate.admin.cli.queue;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import io.quorate.admin.cli.command.RootCommand;
+import io.quorate.admin.cli.command.Subcommand;
 import io.quorate.admin.cli.command.VhostFilter;
 import io.quorate.admin.cli.text.ProtoJson;
 import io.quorate.admin.cli.text.Table;
@@ -16,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParentCommand;
 
 /** {@code quorate top} */
 @Command(
@@ -27,7 +24,7 @@ import picocli.CommandLine.ParentCommand;
       "IN: messages that the queue receives in a second. OUT: messages that leave it, acknowledged"
           + " or dropped. A terminal shows them again every two seconds, until Ctrl-C."
     })
-public final class TopCommand implements Runnable {
+public final class TopCommand extends Subcommand {
 
   /** Between the first two samples. */
   private static final int FIRST_PAUSE_MS = 1_000;
@@ -39,10 +36,6 @@ public final class TopCommand implements Runnable {
    * @param out messages per second
    */
   private record Rates(Queue queue, double in, double out) {}
-
-  @ParentCommand
-  @SuppressWarnings("NullAway.Init")
-  private RootCommand root;
 
   @Mixin private VhostFilter vhost = new VhostFilter();
 
@@ -81,7 +74,9 @@ public final class TopCommand implements Runnable {
                     .thenComparing(rates -> rates.queue().getName()))
             .limit(limit)
             .toList();
-    root.print(table(busiest)::print, () -> json(busiest));
+    root.print(
+        table(busiest)::print,
+        () -> ProtoJson.listOf("queues", busiest.stream().map(TopCommand::json)));
   }
 
   private Sample sample() {
@@ -112,16 +107,10 @@ public final class TopCommand implements Runnable {
         .right("CONSUMERS", rates -> rates.queue().getStats().getConsumers());
   }
 
-  private static JsonElement json(List<Rates> busiest) {
-    JsonArray queues = new JsonArray();
-    for (Rates rates : busiest) {
-      JsonObject queue = ProtoJson.toJson(rates.queue());
-      queue.addProperty("in_per_second", rates.in());
-      queue.addProperty("out_per_second", rates.out());
-      queues.add(queue);
-    }
-    JsonObject object = new JsonObject();
-    object.add("queues", queues);
-    return object;
+  private static JsonObject json(Rates rates) {
+    JsonObject queue = ProtoJson.toJson(rates.queue());
+    queue.addProperty("in_per_second", rates.in());
+    queue.addProperty("out_per_second", rates.out());
+    return queue;
   }
 }

@@ -4,7 +4,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
-import io.quorate.admin.cli.text.Table;
+import io.quorate.raftqueue.system.PlainText;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -30,12 +30,12 @@ record Printer(ParsedLine line, PrintWriter out, PrintWriter err) {
   /** The line that says what a command is about to do. */
   void announce(String text) {
     if (!line.has("--quiet") && !line.has("--silent") && !isJson() && !isCsv()) {
-      out.println(Table.printable(text) + " ...");
+      out.println(PlainText.printable(text) + " ...");
     }
   }
 
   void warn(String text) {
-    err.println("Warning: " + Table.printable(text));
+    err.println("Warning: " + PlainText.printable(text));
   }
 
   void println(Object result) {
@@ -62,7 +62,7 @@ record Printer(ParsedLine line, PrintWriter out, PrintWriter err) {
   private void printRow(Stream<String> cells) {
     out.println(
         cells
-            .map(Table::printable)
+            .map(PlainText::printable)
             .map(cell -> isCsv() ? csv(cell) : cell)
             .collect(Collectors.joining(isCsv() ? "," : "\t")));
   }

@@ -2,8 +2,8 @@ package io.quorate.admin.cli.rabbitmq;
 
 import io.quorate.admin.cli.RabbitMqHints;
 import io.quorate.admin.cli.text.PrintableWriter;
-import io.quorate.admin.cli.text.Table;
 import io.quorate.raftqueue.api.cluster.Release;
+import io.quorate.raftqueue.system.PlainText;
 import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
@@ -64,7 +64,7 @@ public final class RabbitMqCtl {
       return 0;
     } catch (CommandFailure e) {
       out.flush();
-      err.println("Error: " + Table.printable(String.valueOf(e.getMessage())));
+      err.println("Error: " + PlainText.printable(String.valueOf(e.getMessage())));
       return e.exitCode;
     } finally {
       out.flush();

@@ -2,7 +2,7 @@ package io.quorate.admin.cli.rabbitmq;
 
 import static io.quorate.admin.cli.rabbitmq.NodeApi.path;
 
-import io.quorate.admin.cli.text.Table;
+import io.quorate.raftqueue.system.PlainText;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -40,7 +40,7 @@ final class VhostCommands {
     }
     if (!call.printer().isJson()) {
       String state = isOn ? "enabled" : "disabled";
-      call.printer().println("Trace " + state + " for vhost " + Table.printable(call.vhost()));
+      call.printer().println("Trace " + state + " for vhost " + PlainText.printable(call.vhost()));
     }
   }
 

@@ -1,13 +1,17 @@
 package io.quorate.admin.cli.text;
 
+import io.quorate.raftqueue.system.PlainText;
 import java.io.IOException;
 import java.io.Writer;
+import java.util.StringTokenizer;
 
 /**
  * Escapes the characters that a {@link Table} escapes, except for line ends and tabs. The escapes
  * are those of JSON, so a JSON text that passes keeps its value.
  */
 public final class PrintableWriter extends Writer {
+
+  private static final String KEPT = "\n\r\t";
 
   private final Writer out;
 
@@ -17,22 +21,11 @@ public final class PrintableWriter extends Writer {
 
   @Override
   public void write(char[] text, int offset, int length) throws IOException {
-    int end = offset + length;
-    int written = offset;
-    int next = offset;
-    while (next < end) {
-      int point = Character.codePointAt(text, next, end);
-      int start = next;
-      next += Character.charCount(point);
-      if (!Table.isPrintable(point) && point != '\n' && point != '\r' && point != '\t') {
-        out.write(text, written, start - written);
-        for (char unit : Character.toChars(point)) {
-          out.write(String.format("\\u%04x", (int) unit));
-        }
-        written = next;
-      }
+    StringTokenizer parts = new StringTokenizer(new String(text, offset, length), KEPT, true);
+    while (parts.hasMoreTokens()) {
+      String part = parts.nextToken();
+      out.write(KEPT.contains(part) ? part : PlainText.printable(part));
     }
-    out.write(text, written, end - written);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.quorate.admin.cli.text;
 
+import io.quorate.raftqueue.system.PlainText;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -36,7 +37,7 @@ public final class Table<T> {
 
   private Table<T> add(boolean isLeft, String heading, Function<T, Object> cell) {
     List<String> cells = new ArrayList<>(List.of(heading));
-    rows.forEach(row -> cells.add(printable(String.valueOf(cell.apply(row)))));
+    rows.forEach(row -> cells.add(PlainText.printable(String.valueOf(cell.apply(row)))));
     columns.add(new Column(isLeft, cells));
     return this;
   }
@@ -100,29 +101,5 @@ public final class Table<T> {
 
   private static int width(String cell) {
     return cell.codePointCount(0, cell.length());
-  }
-
-  /** Escapes control characters: names come from clients and must not control the terminal. */
-  public static String printable(String text) {
-    StringBuilder shown = new StringBuilder(text.length());
-    text.codePoints()
-        .forEach(
-            point -> {
-              if (isPrintable(point)) {
-                shown.appendCodePoint(point);
-              } else {
-                shown.append(String.format("\\u%04x", point));
-              }
-            });
-    return shown.toString();
-  }
-
-  static boolean isPrintable(int point) {
-    int type = Character.getType(point);
-    return !Character.isISOControl(point)
-        && type != Character.FORMAT
-        && type != Character.LINE_SEPARATOR
-        && type != Character.PARAGRAPH_SEPARATOR
-        && type != Character.SURROGATE;
   }
 }
