@@ -66,11 +66,6 @@ public final class AdminSettings {
               + "more. It does not apply to the import and the export of definitions, or to the"
               + " start of a migration.");
 
-  /**
-   * Takes the place of {@link #REQUEST_TIMEOUT} for calls whose work grows with a whole cluster.
-   */
-  public static final long LONG_CALL_MS = 60 * 60_000;
-
   public static final Setting<Set<String>> LOOPBACK_USERS =
       GROUP.declare(
           "admin.loopback-users",

@@ -17,6 +17,7 @@ import static io.quorate.admin.service.Right.MONITORING;
 import static io.quorate.admin.service.Right.OPEN;
 import static io.quorate.admin.service.Right.POLICYMAKER;
 
+import io.quorate.admin.LongCalls;
 import io.quorate.raftqueue.api.access.AuditLog;
 import java.util.Arrays;
 import java.util.Locale;
@@ -247,7 +248,7 @@ public enum Operation {
 
   /** After how long a call fails, given the timeout of ordinary requests. */
   public long timeoutMs(long requestMs) {
-    return cost == LONG || cost == FILE ? AdminSettings.LONG_CALL_MS : requestMs;
+    return cost == LONG || cost == FILE ? LongCalls.LIMIT_MS : requestMs;
   }
 
   /** Whether the audit log must leave out a field of the request, in either API. */

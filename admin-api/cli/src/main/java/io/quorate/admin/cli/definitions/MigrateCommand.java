@@ -1,5 +1,6 @@
 package io.quorate.admin.cli.definitions;
 
+import io.quorate.admin.LongCalls;
 import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.client.AdminException;
 import io.quorate.admin.cli.command.CommandGroup;
@@ -38,7 +39,7 @@ import picocli.CommandLine.Parameters;
 public final class MigrateCommand extends CommandGroup {
 
   /** An import can take longer than other calls. The node ends the call before this. */
-  private static final long START_MS = 65 * 60_000;
+  private static final long START_MS = LongCalls.LIMIT_MS + 5 * 60_000;
 
   /** How long {@code finish} waits for the end. The migration goes on without the command. */
   private static final int FINISH_SECONDS = 45;
