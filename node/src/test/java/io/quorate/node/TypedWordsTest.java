@@ -160,8 +160,18 @@ class TypedWordsTest {
             "alternate-exchange",
             "federation-upstream",
             "federation-upstream-set")) {
-      done(
-          "policy", "set", "named", "^none$", key + "=" + name, "max-length=010", "--apply-to=all");
+      Result set =
+          quorate(
+              "policy",
+              "set",
+              "named",
+              "^none$",
+              key + "=" + name,
+              "max-length=010",
+              "--apply-to=all");
+      assertThat(set.code()).as(set.err()).isZero();
+      // Nothing has this name, so the command warns of some of the keys.
+      assertThat(set.err()).matches("(quorate: " + key + " has no effect .*\\R)?");
       assertThat(get("policies/%2F/named", "definition"))
           .isEqualTo(json("{'%s':'%s','max-length':10}".formatted(key, name)));
     }
