@@ -47,6 +47,7 @@
     <re2j.version>1.8</re2j.version>
     <cel.version>0.15.0</cel.version>
     <guava.version>33.7.2-jre</guava.version>
+    <pcollections.version>5.0.0</pcollections.version>
     <jose4j.version>0.9.7</jose4j.version>
     <unboundid.version>7.0.6</unboundid.version>
     <ratis-thirdparty.version>1.1.0</ratis-thirdparty.version> <!-- that of Ratis -->
@@ -227,6 +228,11 @@
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
         <version>${guava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.pcollections</groupId>
+        <artifactId>pcollections</artifactId>
+        <version>${pcollections.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.re2j</groupId>

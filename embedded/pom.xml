@@ -188,6 +188,10 @@
                   <shadedPattern>io.quorate.shaded.org.jose4j</shadedPattern>
                 </relocation>
                 <relocation>
+                  <pattern>org.pcollections</pattern>
+                  <shadedPattern>io.quorate.shaded.org.pcollections</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>org.threeten</pattern>
                   <shadedPattern>io.quorate.shaded.org.threeten</shadedPattern>
                 </relocation>

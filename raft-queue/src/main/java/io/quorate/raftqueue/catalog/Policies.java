@@ -13,7 +13,6 @@ import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.catalog.PolicyIndex.Match;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +21,8 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
 
 /**
  * The policies and retry rules of all virtual hosts, and the settings of queues that follow from
@@ -33,40 +34,43 @@ final class Policies {
   /** Many virtual hosts have the same pattern, and its program can be large. */
   private record SharedPattern(PolicyPattern pattern, int users) {}
 
-  private record KeyCount(String key, int policies) {}
-
   private static final String EXCHANGES = "exchanges";
 
   /** What a policy can apply to. */
   static final Set<String> TARGETS =
       Set.of("all", "queues", "classic_queues", "quorum_queues", "streams", EXCHANGES);
 
+  /** A comparison with a version that is further back looks at all policies. */
+  static final int KNOWN_CHANGES = 1_000;
+
   static final Policies NONE = of(List.of());
 
-  private final SortedTree<PolicyKey, Policy> byName;
-  private final SortedTree<Policy, Policy> inOrder;
+  private final TreePMap<PolicyKey, Policy> byName;
+  private final TreePSet<Policy> inOrder;
   private final PolicyIndex index;
-  private final SortedTree<String, SharedPattern> patterns;
-  private final SortedTree<String, KeyCount> keyCounts;
-  private final long lastNumber;
+  private final TreePMap<String, SharedPattern> patterns;
+  private final TreePMap<String, Integer> keyCounts;
+
+  /** What the latest changes have touched, by their numbers. Each change has its own key object. */
+  private final TreePMap<Long, PolicyKey> changes;
 
   /** By virtual host; one that counts all requeues has no entry. */
-  private final SortedTree<String, RetryCounts> retryCounts;
+  private final TreePMap<String, RetryCounts> retryCounts;
 
   private Policies(
-      SortedTree<PolicyKey, Policy> byName,
-      SortedTree<Policy, Policy> inOrder,
+      TreePMap<PolicyKey, Policy> byName,
+      TreePSet<Policy> inOrder,
       PolicyIndex index,
-      SortedTree<String, SharedPattern> patterns,
-      SortedTree<String, KeyCount> keyCounts,
-      long lastNumber,
-      SortedTree<String, RetryCounts> retryCounts) {
+      TreePMap<String, SharedPattern> patterns,
+      TreePMap<String, Integer> keyCounts,
+      TreePMap<Long, PolicyKey> changes,
+      TreePMap<String, RetryCounts> retryCounts) {
     this.byName = byName;
     this.inOrder = inOrder;
     this.index = index;
     this.patterns = patterns;
     this.keyCounts = keyCounts;
-    this.lastNumber = lastNumber;
+    this.changes = changes;
     this.retryCounts = retryCounts;
   }
 
@@ -74,13 +78,13 @@ final class Policies {
   static Policies of(List<PolicyDefinition> definitions) {
     Policies policies =
         new Policies(
-            new SortedTree<>(PolicyKey.ORDER),
-            new SortedTree<>(Policy.ORDER),
+            TreePMap.empty(PolicyKey.ORDER),
+            TreePSet.empty(Policy.ORDER),
             PolicyIndex.EMPTY,
-            new SortedTree<>(String::compareTo),
-            new SortedTree<>(String::compareTo),
-            0,
-            new SortedTree<>(String::compareTo));
+            TreePMap.empty(),
+            TreePMap.empty(),
+            TreePMap.empty(),
+            TreePMap.empty());
     for (PolicyDefinition definition : definitions) {
       policies = policies.with(definition);
     }
@@ -89,9 +93,7 @@ final class Policies {
 
   /** In the order in which they are tried. */
   List<PolicyDefinition> definitions() {
-    List<PolicyDefinition> definitions = new ArrayList<>(inOrder.size());
-    inOrder.visit(null, policy -> definitions.add(policy.definition()));
-    return Collections.unmodifiableList(definitions);
+    return inOrder.stream().map(Policy::definition).toList();
   }
 
   @Nullable PolicyDefinition named(String vhost, String name, boolean operator) {
@@ -104,9 +106,7 @@ final class Policies {
 
   /** The keys of the settings of all policies. */
   List<String> keys() {
-    List<String> keys = new ArrayList<>();
-    keyCounts.visit(null, count -> keys.add(count.key()));
-    return keys;
+    return List.copyOf(keyCounts.keySet());
   }
 
   // ---- changes
@@ -116,7 +116,7 @@ final class Policies {
     SharedPattern known = patterns.get(definition.pattern());
     PolicyPattern pattern =
         known == null ? PolicyPattern.of(definition.pattern()) : known.pattern();
-    Policy policy = new Policy(definition, pattern, lastNumber + 1);
+    Policy policy = new Policy(definition, pattern, nextNumber());
     return definition.equals(definitionOf(inOrder.floor(policy)))
         ? this
         : without(definition.vhost(), definition.name(), definition.operator())
@@ -139,54 +139,67 @@ final class Policies {
             index,
             patterns,
             keyCounts,
-            lastNumber,
-            retryCounts.with(vhost, rule == RetryCounts.ALL ? null : rule));
+            changes,
+            rule == RetryCounts.ALL ? retryCounts.minus(vhost) : retryCounts.plus(vhost, rule));
   }
 
   private RetryCounts retryCounts(String vhost) {
-    return Objects.requireNonNullElse(retryCounts.get(vhost), RetryCounts.ALL);
+    return retryCounts.getOrDefault(vhost, RetryCounts.ALL);
   }
 
   /** The policies of a virtual host, in the order in which they are tried. */
   List<PolicyDefinition> ofVhost(String vhost) {
-    List<Policy> own = new ArrayList<>();
-    byName.visit(
-        new PolicyKey(vhost, false, ""),
-        policy -> policy.definition().vhost().equals(vhost) && own.add(policy));
-    return own.stream().sorted(Policy.ORDER).map(Policy::definition).toList();
+    return byName.tailMap(new PolicyKey(vhost, false, "")).values().stream()
+        .takeWhile(policy -> policy.definition().vhost().equals(vhost))
+        .sorted(Policy.ORDER)
+        .map(Policy::definition)
+        .toList();
+  }
+
+  private long nextNumber() {
+    return changes.isEmpty() ? 1 : changes.lastKey() + 1;
   }
 
   private Policies change(Policy policy, boolean isAdded) {
     PolicyDefinition definition = policy.definition();
     int step = isAdded ? 1 : -1;
-    SortedTree<String, KeyCount> counts = keyCounts;
+    TreePMap<String, Integer> counts = keyCounts;
     for (String key : definition.settings().keySet()) {
-      KeyCount before = counts.get(key);
-      int count = (before == null ? 0 : before.policies()) + step;
-      counts = counts.with(key, count == 0 ? null : new KeyCount(key, count));
+      int count = counts.getOrDefault(key, 0) + step;
+      counts = count == 0 ? counts.minus(key) : counts.plus(key, count);
     }
     SharedPattern shared = patterns.get(definition.pattern());
     int users = (shared == null ? 0 : shared.users()) + step;
+    PolicyKey name = PolicyKey.of(definition);
     return new Policies(
-        byName.with(PolicyKey.of(definition), isAdded ? policy : null),
-        inOrder.with(policy, isAdded ? policy : null),
+        isAdded ? byName.plus(name, policy) : byName.minus(name),
+        isAdded ? inOrder.plus(policy) : inOrder.minus(policy),
         isAdded ? index.with(policy) : index.without(policy),
-        patterns.with(
-            definition.pattern(), users == 0 ? null : new SharedPattern(policy.pattern(), users)),
+        users == 0
+            ? patterns.minus(definition.pattern())
+            : patterns.plus(definition.pattern(), new SharedPattern(policy.pattern(), users)),
         counts,
-        Math.max(lastNumber, policy.number()),
+        changes.plus(nextNumber(), name).minus(nextNumber() - KNOWN_CHANGES),
         retryCounts);
   }
 
   /** Passes the earlier and the present form of each policy whose definition differs. */
   void forEachChange(Policies earlier, BiConsumer<@Nullable Policy, @Nullable Policy> action) {
-    byName.forEachDifference(
-        earlier.byName,
-        (before, now) -> {
-          if (!Objects.equals(definitionOf(before), definitionOf(now))) {
-            action.accept(before, now);
-          }
-        });
+    for (PolicyKey name : namesChangedSince(earlier).distinct().sorted(PolicyKey.ORDER).toList()) {
+      Policy before = earlier.byName.get(name);
+      Policy now = byName.get(name);
+      if (!Objects.equals(definitionOf(before), definitionOf(now))) {
+        action.accept(before, now);
+      }
+    }
+  }
+
+  /** A restored catalog has another past, although its changes can have the same numbers. */
+  private Stream<PolicyKey> namesChangedSince(Policies earlier) {
+    long last = earlier.nextNumber() - 1;
+    return changes.containsKey(last) && changes.get(last) == earlier.changes.get(last)
+        ? changes.tailMap(last, false).values().stream()
+        : Stream.concat(byName.keySet().stream(), earlier.byName.keySet().stream());
   }
 
   /** The policies that only these or only earlier policies have. */
@@ -218,7 +231,7 @@ final class Policies {
   }
 
   private boolean namesAlternates() {
-    return keyCounts.get(ExchangeNode.ALTERNATE) != null;
+    return keyCounts.containsKey(ExchangeNode.ALTERNATE);
   }
 
   // ---- the settings of a queue
@@ -257,7 +270,7 @@ final class Policies {
   }
 
   private List<Match> matches(QueueDefinition queue, boolean operator, int max) {
-    if (byName.size() == 0 || !queue.has(QueueRole.Rule.HAS_POLICIES)) {
+    if (byName.isEmpty() || !queue.has(QueueRole.Rule.HAS_POLICIES)) {
       return List.of();
     }
     QueueType type = QueueType.of(queue.arguments());

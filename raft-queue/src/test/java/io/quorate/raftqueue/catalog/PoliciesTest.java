@@ -11,9 +11,11 @@ import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.rights.Permissions;
 import io.quorate.raftqueue.pattern.BoundedPattern;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -157,6 +159,41 @@ class PoliciesTest {
   void aPatternThatWouldFillTheHeapIsRefusedBeforeItIsCompiled() {
     assertThatThrownBy(() -> accept(policy("p", false, "((a{1000}){1000}){1000}", "all", 0)))
         .hasMessageContaining("its pattern: too large");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      ints = {0, 1, Policies.KNOWN_CHANGES - 1, Policies.KNOWN_CHANGES, Policies.KNOWN_CHANGES + 1})
+  void allChangesSinceAnEarlierVersionAreFound(int count) {
+    Policies earlier = Policies.of(List.of(definition("kept")));
+    List<PolicyDefinition> added =
+        IntStream.range(0, count).mapToObj(i -> definition("p%04d".formatted(i))).toList();
+    Policies now = earlier;
+    for (PolicyDefinition one : added) {
+      now = now.with(one);
+    }
+
+    assertThat(changed(earlier, now)).isEqualTo(added);
+    assertThat(changed(now, earlier)).isEqualTo(added);
+  }
+
+  @Test
+  void versionsWithDifferentPastsAreComparedAsAWhole() {
+    Policies earlier = Policies.of(List.of(definition("a"), definition("same")));
+    Policies restored = Policies.of(List.of(definition("b"), definition("same")));
+
+    assertThat(changed(earlier, restored)).containsExactly(definition("a"), definition("b"));
+  }
+
+  private static List<PolicyDefinition> changed(Policies earlier, Policies now) {
+    List<PolicyDefinition> changed = new ArrayList<>();
+    now.forEachChange(
+        earlier, (old, fresh) -> changed.add((old == null ? fresh : old).definition()));
+    return changed;
+  }
+
+  private static PolicyDefinition definition(String name) {
+    return new PolicyDefinition("/", name, false, ".*", "all", 0, Map.of("max-length", 1L));
   }
 
   private void accept(CatalogChange... changes) {

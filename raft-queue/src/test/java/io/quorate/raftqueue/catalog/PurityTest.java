@@ -29,6 +29,7 @@ class PurityTest {
               "java..",
               "javax.crypto..",
               "org.jspecify..",
+              "org.pcollections..",
               "com.google.protobuf..",
               "com.google.re2j..",
               "io.quorate.log.v1",
