@@ -1,5 +1,6 @@
 package io.quorate.admin;
 
+import com.google.common.hash.Hashing;
 import io.quorate.raftqueue.system.DurableFiles;
 import io.quorate.raftqueue.system.Platform;
 import java.io.IOException;
@@ -7,12 +8,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.HexFormat;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /**
  * A secret file of a node. A person who can read it can read the node's data, and administers the
@@ -88,13 +86,8 @@ public final class OperatorKey {
   }
 
   private String signature(long expiry) {
-    try {
-      Mac mac = Mac.getInstance("HmacSHA256");
-      mac.init(new SecretKeySpec(secret, "HmacSHA256"));
-      return HexFormat.of()
-          .formatHex(mac.doFinal(("operator " + expiry).getBytes(StandardCharsets.UTF_8)));
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java has no HmacSHA256", e);
-    }
+    return Hashing.hmacSha256(secret)
+        .hashString("operator " + expiry, StandardCharsets.UTF_8)
+        .toString();
   }
 }

@@ -1,13 +1,12 @@
 package io.quorate.stomp;
 
+import com.google.common.hash.Hashing;
 import io.quorate.frontend.message.StompFormat;
 import io.quorate.frontend.wire.OctetText;
 import io.quorate.raftqueue.api.access.QueueDeclarations.Declared;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.stomp.Destination.Kind;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -127,12 +126,7 @@ final class Queues {
         term.put((byte) 'k').putShort((short) octets.length).put(octets);
       }
     }
-    try {
-      MessageDigest md5 = MessageDigest.getInstance("MD5");
-      md5.update(term.flip());
-      return Base64.getUrlEncoder().withoutPadding().encodeToString(md5.digest());
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has MD5", e);
-    }
+    byte[] hash = Hashing.md5().hashBytes(term.flip()).asBytes();
+    return Base64.getUrlEncoder().withoutPadding().encodeToString(hash);
   }
 }

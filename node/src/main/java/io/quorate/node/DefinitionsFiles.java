@@ -2,6 +2,8 @@ package io.quorate.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
 import io.quorate.admin.definitions.Definitions;
 import io.quorate.admin.definitions.DefinitionsText;
 import io.quorate.admin.definitions.ImportReport;
@@ -18,10 +20,7 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -75,13 +74,9 @@ final class DefinitionsFiles {
   }
 
   private static String digest(Collection<String> contents) {
-    try {
-      MessageDigest sha = MessageDigest.getInstance("SHA-256");
-      contents.forEach(content -> sha.update(content.getBytes(UTF_8)));
-      return HexFormat.of().formatHex(sha.digest());
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java has no SHA-256", e);
-    }
+    Hasher sha = Hashing.sha256().newHasher();
+    contents.forEach(content -> sha.putString(content, UTF_8));
+    return sha.hash().toString();
   }
 
   /** A directory without such files is most likely a failed mount, which reading it will say. */

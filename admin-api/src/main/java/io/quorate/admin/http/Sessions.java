@@ -1,8 +1,7 @@
 package io.quorate.admin.http;
 
+import com.google.common.hash.Hashing;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.Iterator;
@@ -127,12 +126,9 @@ final class Sessions {
 
   /** Names credentials to nodes that need not learn them. */
   static String digest(String salt, String credentials) {
-    try {
-      byte[] text = (salt + credentials).getBytes(StandardCharsets.UTF_8);
-      return Base64.getEncoder().encodeToString(MessageDigest.getInstance("SHA-256").digest(text));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e);
-    }
+    return Base64.getEncoder()
+        .encodeToString(
+            Hashing.sha256().hashString(salt + credentials, StandardCharsets.UTF_8).asBytes());
   }
 
   String header(String token) {

@@ -3,13 +3,13 @@ package io.quorate.admin.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.google.common.hash.Hashing;
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Right;
 import io.quorate.raftqueue.api.login.SignOn;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -183,12 +183,7 @@ final class SignOnResource implements Routes.Resource {
   }
 
   private static String digest(String text) {
-    try {
-      return Base64.getUrlEncoder()
-          .withoutPadding()
-          .encodeToString(MessageDigest.getInstance("SHA-256").digest(text.getBytes(UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java has no SHA-256", e);
-    }
+    byte[] hash = Hashing.sha256().hashString(text, UTF_8).asBytes();
+    return Base64.getUrlEncoder().withoutPadding().encodeToString(hash);
   }
 }

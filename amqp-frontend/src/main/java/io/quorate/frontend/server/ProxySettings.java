@@ -1,11 +1,11 @@
 package io.quorate.frontend.server;
 
+import com.google.common.net.InetAddresses;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingGroup;
 import io.quorate.raftqueue.settings.ValueTypes;
 import java.math.BigInteger;
 import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -13,8 +13,6 @@ import org.jspecify.annotations.Nullable;
 public final class ProxySettings {
 
   private static final SettingGroup GROUP = new SettingGroup();
-
-  private static final String OCTET = "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
 
   /** The addresses that begin with the same bits as {@code address}. */
   public record Network(InetAddress address, int bits) {
@@ -34,16 +32,11 @@ public final class ProxySettings {
           "expected an IP address or a network such as 10.0.0.0/8, got '" + text + "'");
     }
 
-    /** Not with Netty, which would start to log before the log is set up. */
+    /** Netty would start to log before the log is set up. Guava would also take a zone. */
     private static @Nullable InetAddress parseAddress(String text) {
-      try {
-        if (text.matches("[0-9a-fA-F.:]*:[0-9a-fA-F.:]*")) {
-          return InetAddress.getByName("[" + text + "]");
-        }
-        return text.matches("(" + OCTET + "\\.){3}" + OCTET) ? InetAddress.getByName(text) : null;
-      } catch (UnknownHostException e) {
-        return null;
-      }
+      return text.matches("[0-9a-fA-F.:]+") && InetAddresses.isInetAddress(text)
+          ? InetAddresses.forString(text)
+          : null;
     }
 
     public boolean contains(InetAddress other) {

@@ -1,9 +1,8 @@
 package io.quorate.mqtt.protocol;
 
+import com.google.common.hash.Hashing;
 import io.quorate.frontend.wire.OctetText;
 import io.quorate.raftqueue.api.catalog.MqttBinding;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -59,12 +58,8 @@ public final class Topics {
 
   /** Stands for a text that is too long: {@code #} and 43 characters. */
   public static String hash(String text) {
-    try {
-      byte[] hash = MessageDigest.getInstance("SHA-256").digest(OctetText.encode(text));
-      return "#" + Base64.getUrlEncoder().withoutPadding().encodeToString(hash);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-256", e);
-    }
+    byte[] hash = Hashing.sha256().hashBytes(OctetText.encode(text)).asBytes();
+    return "#" + Base64.getUrlEncoder().withoutPadding().encodeToString(hash);
   }
 
   /** Whether a {@link #storedName} is not the whole topic. */

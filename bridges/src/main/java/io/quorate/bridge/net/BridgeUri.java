@@ -1,9 +1,8 @@
 package io.quorate.bridge.net;
 
-import java.io.ByteArrayOutputStream;
+import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -45,6 +44,8 @@ public record BridgeUri(
           "([A-Za-z]+)://(?:([^:@/?#]*)(?::([^/?#]*))?@)?"
               + "(?:\\[([0-9A-Fa-f:.]+)]|([A-Za-z0-9._-]*))(?::([0-9]{1,5}))?"
               + "(/[!-~&&[^?#]]*)?(?:\\?([!-~&&[^#]]*))?");
+
+  private static final Pattern INCOMPLETE_ESCAPE = Pattern.compile("%(?!\\p{XDigit}{2})");
 
   /** Values of a query that are no secrets. */
   private static final List<String> PLAIN_OPTIONS =
@@ -118,23 +119,10 @@ public record BridgeUri(
 
   /** Unlike in a form, a plus stands for itself. */
   private static String decode(String text) {
-    byte[] encoded = text.getBytes(StandardCharsets.UTF_8);
-    ByteArrayOutputStream decoded = new ByteArrayOutputStream();
-    int i = 0;
-    while (i < encoded.length) {
-      if (encoded[i] != '%') {
-        decoded.write(encoded[i++]);
-      } else if (i + 2 < encoded.length
-          && HexFormat.isHexDigit(encoded[i + 1])
-          && HexFormat.isHexDigit(encoded[i + 2])) {
-        decoded.write(
-            HexFormat.fromHexDigit(encoded[i + 1]) * 16 + HexFormat.fromHexDigit(encoded[i + 2]));
-        i += 3;
-      } else {
-        throw new IllegalArgumentException("expected two hexadecimal digits after each %");
-      }
+    if (INCOMPLETE_ESCAPE.matcher(text).find()) {
+      throw new IllegalArgumentException("expected two hexadecimal digits after each %");
     }
-    return decoded.toString(StandardCharsets.UTF_8);
+    return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
   }
 
   public static BridgeUri anyOf(List<BridgeUri> uris) {

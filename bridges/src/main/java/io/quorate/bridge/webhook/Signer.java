@@ -1,22 +1,21 @@
 package io.quorate.bridge.webhook;
 
+import com.google.common.hash.HashFunction;
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.util.Base64;
 import java.util.List;
 import java.util.stream.Collectors;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /** Signs requests as the specification Standard Webhooks says. Immutable. */
 final class Signer {
   private static final String PREFIX = "whsec_";
-  private static final String ALGORITHM = "HmacSHA256";
   private static final int MIN_KEY_BYTES = 16;
   private static final int MAX_SECRETS = 4;
 
-  private final List<SecretKeySpec> keys;
+  private final List<HashFunction> keys;
 
   /**
    * @throws IllegalArgumentException with a text that has no part of a secret
@@ -28,7 +27,7 @@ final class Signer {
     keys = secrets.stream().map(Signer::key).toList();
   }
 
-  private static SecretKeySpec key(String secret) {
+  private static HashFunction key(String secret) {
     byte[] bytes;
     try {
       bytes = Base64.getDecoder().decode(secret.replaceFirst("^" + PREFIX, ""));
@@ -39,7 +38,7 @@ final class Signer {
       throw new IllegalArgumentException(
           "expected %s and at least %d bytes in Base64".formatted(PREFIX, MIN_KEY_BYTES));
     }
-    return new SecretKeySpec(bytes, ALGORITHM);
+    return Hashing.hmacSha256(bytes);
   }
 
   /** Returns the header {@code webhook-signature}; empty without a secret. */
@@ -49,15 +48,9 @@ final class Signer {
         .collect(Collectors.joining(" "));
   }
 
-  private static String sign(SecretKeySpec key, String head, ByteString body) {
-    try {
-      Mac mac = Mac.getInstance(ALGORITHM);
-      mac.init(key);
-      mac.update(head.getBytes(StandardCharsets.US_ASCII));
-      body.asReadOnlyByteBufferList().forEach(mac::update);
-      return Base64.getEncoder().encodeToString(mac.doFinal());
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java has " + ALGORITHM, e);
-    }
+  private static String sign(HashFunction key, String head, ByteString body) {
+    Hasher mac = key.newHasher().putString(head, StandardCharsets.US_ASCII);
+    body.asReadOnlyByteBufferList().forEach(mac::putBytes);
+    return Base64.getEncoder().encodeToString(mac.hash().asBytes());
   }
 }
