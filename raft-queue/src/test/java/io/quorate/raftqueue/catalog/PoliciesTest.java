@@ -44,7 +44,7 @@ class PoliciesTest {
                   60_000),
           "amq.rabbitmq.reply-to.a", Map.of());
 
-  private final LocalCatalog catalog = VerdictTest.at(3);
+  private final LocalCatalog catalog = VerdictTest.at(4);
 
   @ParameterizedTest
   @CsvSource(
