@@ -13,23 +13,15 @@ public final class ImportReport {
   /** Maximum texts of a list; one more says how many were left out. */
   public static final int MAX_TEXTS = 1_000;
 
-  /** Numbers of definitions of one kind. */
-  public static final class Counts {
-    private int created;
-    private int changed;
-    private int unchanged;
-
-    public int created() {
-      return created;
-    }
-
-    /** Existed with other properties and are replaced. */
-    public int changed() {
-      return changed;
-    }
-
-    public int unchanged() {
-      return unchanged;
+  /**
+   * Numbers of definitions of one kind.
+   *
+   * @param changed existed with other properties and are replaced
+   */
+  public record Counts(int created, int changed, int unchanged) {
+    private Counts plus(Counts other) {
+      return new Counts(
+          created + other.created, changed + other.changed, unchanged + other.unchanged);
     }
   }
 
@@ -64,26 +56,22 @@ public final class ImportReport {
   ImportReport() {
     for (Definition.Kind kind : Definition.Kind.values()) {
       if (kind != Definition.Kind.PARAMETERS) { // few files have any
-        counts.put(kind, new Counts());
+        counts.put(kind, new Counts(0, 0, 0));
       }
     }
   }
 
-  private Counts counts(Definition definition) {
-    return counts.computeIfAbsent(definition.kind(), kind -> new Counts());
-  }
-
   void addCreated(Definition definition) {
-    counts(definition).created++;
+    counts.merge(definition.kind(), new Counts(1, 0, 0), Counts::plus);
   }
 
   void addChanged(Definition definition) {
-    counts(definition).changed++;
+    counts.merge(definition.kind(), new Counts(0, 1, 0), Counts::plus);
     changed.add(definition.name());
   }
 
   void addUnchanged(Definition definition) {
-    counts(definition).unchanged++;
+    counts.merge(definition.kind(), new Counts(0, 0, 1), Counts::plus);
   }
 
   void addRefused(String text) {

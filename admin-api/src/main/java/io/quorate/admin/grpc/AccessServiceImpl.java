@@ -1,15 +1,14 @@
 package io.quorate.admin.grpc;
 
-import io.grpc.stub.StreamObserver;
 import io.quorate.admin.definitions.CatalogChanges;
 import io.quorate.admin.definitions.UserItem;
+import io.quorate.admin.grpc.Replies.Call;
 import io.quorate.admin.service.Accounts;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.trash.Undo;
 import io.quorate.admin.v1.AccessServiceGrpc;
 import io.quorate.admin.v1.DeletePermissionsRequest;
-import io.quorate.admin.v1.DeletePermissionsResponse;
 import io.quorate.admin.v1.DeleteUserRequest;
 import io.quorate.admin.v1.DeleteUserResponse;
 import io.quorate.admin.v1.DeleteVhostRequest;
@@ -23,7 +22,6 @@ import io.quorate.admin.v1.PutUserResponse;
 import io.quorate.admin.v1.PutVhostRequest;
 import io.quorate.admin.v1.PutVhostResponse;
 import io.quorate.admin.v1.SetPermissionsRequest;
-import io.quorate.admin.v1.SetPermissionsResponse;
 import io.quorate.admin.v1.TopicPermissions;
 import io.quorate.admin.v1.User;
 import io.quorate.admin.v1.Vhost;
@@ -50,25 +48,35 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Lists and changes users, permissions and virtual hosts. */
-final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
+final class AccessServiceImpl implements Methods.Service {
 
-  private final Replies replies;
   private final Services services;
   private final Broker broker;
   private final CatalogChanges changes;
 
-  AccessServiceImpl(Replies replies, Services services) {
-    this.replies = replies;
+  AccessServiceImpl(Services services) {
     this.services = services;
     this.broker = services.broker();
     this.changes = services.changes();
   }
 
+  @Override
+  public Methods bind(Replies replies) {
+    return new Methods(AccessServiceGrpc.getServiceDescriptor(), replies)
+        .add(AccessServiceGrpc.getListUsersMethod(), this::listUsers)
+        .add(AccessServiceGrpc.getPutUserMethod(), this::putUser)
+        .add(AccessServiceGrpc.getDeleteUserMethod(), this::deleteUser)
+        .addEmpty(AccessServiceGrpc.getSetPermissionsMethod(), this::setPermissions)
+        .addEmpty(AccessServiceGrpc.getDeletePermissionsMethod(), this::deletePermissions)
+        .add(AccessServiceGrpc.getListVhostsMethod(), this::listVhosts)
+        .add(AccessServiceGrpc.getPutVhostMethod(), this::putVhost)
+        .add(AccessServiceGrpc.getDeleteVhostMethod(), this::deleteVhost);
+  }
+
   // ---- users
 
-  @Override
-  public void listUsers(ListUsersRequest request, StreamObserver<ListUsersResponse> observer) {
-    replies.replyWith(observer, call -> broker.refreshCatalog().thenApply(refreshed -> users()));
+  private CompletableFuture<ListUsersResponse> listUsers(ListUsersRequest request, Call call) {
+    return broker.refreshCatalog().thenApply(refreshed -> users());
   }
 
   private ListUsersResponse users() {
@@ -77,26 +85,19 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
     return response.build();
   }
 
-  @Override
-  public void putUser(PutUserRequest request, StreamObserver<PutUserResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          PasswordHash password = password(request); // slow, so not on a thread of the broker
-          return (request.getCreate()
-                  ? createUser(request, password, call.user())
-                  : changes
-                      .by(call.user())
-                      .changeUser(
-                          request.getName(),
-                          user -> changed(user, request, password),
-                          request.getPlan()))
-              .thenApply(
-                  done ->
-                      PutUserResponse.newBuilder()
-                          .setRandomPassword(request.getRandomPassword())
-                          .build());
-        });
+  private CompletableFuture<PutUserResponse> putUser(PutUserRequest request, Call call) {
+    PasswordHash password = password(request); // slow, so not on a thread of the broker
+    return (request.getCreate()
+            ? createUser(request, password, call.user())
+            : changes
+                .by(call.user())
+                .changeUser(
+                    request.getName(), user -> changed(user, request, password), request.getPlan()))
+        .thenApply(
+            done ->
+                PutUserResponse.newBuilder()
+                    .setRandomPassword(request.getRandomPassword())
+                    .build());
   }
 
   /** The client repeats the call at another node if the first one answers too late. */
@@ -154,11 +155,8 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
     }
   }
 
-  @Override
-  public void deleteUser(DeleteUserRequest request, StreamObserver<DeleteUserResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> broker.refreshCatalog().thenCompose(done -> deleteUser(request, call.user())));
+  private CompletableFuture<DeleteUserResponse> deleteUser(DeleteUserRequest request, Call call) {
+    return broker.refreshCatalog().thenCompose(done -> deleteUser(request, call.user()));
   }
 
   private CompletableFuture<DeleteUserResponse> deleteUser(
@@ -177,16 +175,10 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
 
   // ---- permissions
 
-  @Override
-  public void setPermissions(
-      SetPermissionsRequest request, StreamObserver<SetPermissionsResponse> observer) {
-    replies.replyWith(
-        observer,
-        call ->
-            changes
-                .by(call.user())
-                .changeUser(request.getUser(), user -> granted(user, request), request.getPlan())
-                .thenApply(done -> SetPermissionsResponse.getDefaultInstance()));
+  private CompletableFuture<?> setPermissions(SetPermissionsRequest request, Call call) {
+    return changes
+        .by(call.user())
+        .changeUser(request.getUser(), user -> granted(user, request), request.getPlan());
   }
 
   private UserDefinition granted(UserDefinition user, SetPermissionsRequest request) {
@@ -216,16 +208,10 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
             Map.copyOf(topics)));
   }
 
-  @Override
-  public void deletePermissions(
-      DeletePermissionsRequest request, StreamObserver<DeletePermissionsResponse> observer) {
-    replies.replyWith(
-        observer,
-        call ->
-            changes
-                .by(call.user())
-                .changeUser(request.getUser(), user -> revoked(user, request), request.getPlan())
-                .thenApply(done -> DeletePermissionsResponse.getDefaultInstance()));
+  private CompletableFuture<?> deletePermissions(DeletePermissionsRequest request, Call call) {
+    return changes
+        .by(call.user())
+        .changeUser(request.getUser(), user -> revoked(user, request), request.getPlan());
   }
 
   private UserDefinition revoked(UserDefinition user, DeletePermissionsRequest request) {
@@ -265,12 +251,11 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
 
   // ---- virtual hosts
 
-  @Override
-  public void listVhosts(ListVhostsRequest request, StreamObserver<ListVhostsResponse> observer) {
-    replies.replyWith(observer, call -> CompletableFuture.completedFuture(vhosts(call)));
+  private CompletableFuture<ListVhostsResponse> listVhosts(ListVhostsRequest request, Call call) {
+    return CompletableFuture.completedFuture(vhosts(call));
   }
 
-  private ListVhostsResponse vhosts(Replies.Call call) {
+  private ListVhostsResponse vhosts(Call call) {
     ListVhostsResponse.Builder response = ListVhostsResponse.newBuilder();
     services
         .accounts()
@@ -295,11 +280,8 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
         .build();
   }
 
-  @Override
-  public void putVhost(PutVhostRequest request, StreamObserver<PutVhostResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> broker.refreshCatalog().thenCompose(refreshed -> putVhost(request, call.user())));
+  private CompletableFuture<PutVhostResponse> putVhost(PutVhostRequest request, Call call) {
+    return broker.refreshCatalog().thenCompose(refreshed -> putVhost(request, call.user()));
   }
 
   private CompletableFuture<PutVhostResponse> putVhost(
@@ -349,20 +331,16 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
     return rule;
   }
 
-  @Override
-  public void deleteVhost(
-      DeleteVhostRequest request, StreamObserver<DeleteVhostResponse> observer) {
-    replies.replyWith(
-        observer,
-        call ->
-            broker
-                .refreshCatalog()
-                .thenCompose(refreshed -> describe(request, call))
-                .thenCompose(described -> delete(request, described, call)));
+  private CompletableFuture<DeleteVhostResponse> deleteVhost(
+      DeleteVhostRequest request, Call call) {
+    return broker
+        .refreshCatalog()
+        .thenCompose(refreshed -> describe(request, call))
+        .thenCompose(described -> delete(request, described, call));
   }
 
   private CompletableFuture<DeleteVhostResponse> delete(
-      DeleteVhostRequest request, DeleteVhostResponse described, Replies.Call call) {
+      DeleteVhostRequest request, DeleteVhostResponse described, Call call) {
     VhostDefinition vhost = broker.catalog().vhost(request.getName());
     return services
         .accounts()
@@ -380,8 +358,7 @@ final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImplBase {
     return response.setTrashEntries(undo.entries().size()).setUndoObstacle(undo.obstacle()).build();
   }
 
-  private CompletableFuture<DeleteVhostResponse> describe(
-      DeleteVhostRequest request, Replies.Call call) {
+  private CompletableFuture<DeleteVhostResponse> describe(DeleteVhostRequest request, Call call) {
     List<QueueDefinition> queues =
         broker.catalog().queues(request.getName()).stream()
             .filter(queue -> queue.has(QueueRole.Rule.IS_COUNTED))

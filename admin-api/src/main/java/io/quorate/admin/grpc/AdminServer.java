@@ -99,21 +99,22 @@ public final class AdminServer implements AutoCloseable {
               .build());
     }
     Stream.of(
-            new ClusterServiceImpl(replies, services),
-            new PolicyServiceImpl(replies, services),
-            new SettingServiceImpl(replies, services),
-            new BridgeServiceImpl(replies, services),
-            new AccessServiceImpl(replies, services),
+            new ClusterServiceImpl(services),
+            new PolicyServiceImpl(services),
+            new SettingServiceImpl(services),
+            new BridgeServiceImpl(services),
+            new AccessServiceImpl(services),
             new DefinitionsServiceImpl(services),
-            new MigrationServiceImpl(replies, services),
-            new MessageServiceImpl(replies, services),
-            new ShardServiceImpl(replies, services),
-            new QueueServiceImpl(replies, services),
-            new StreamServiceImpl(replies, services),
-            new TrashServiceImpl(replies, services),
-            new DiagnosisServiceImpl(replies, services),
-            new ExchangeServiceImpl(replies, services),
-            new ClientServiceImpl(replies, services))
+            new MigrationServiceImpl(services),
+            new MessageServiceImpl(services),
+            new ShardServiceImpl(services),
+            new QueueServiceImpl(services),
+            new StreamServiceImpl(services),
+            new TrashServiceImpl(services),
+            new DiagnosisServiceImpl(services),
+            new ExchangeServiceImpl(services),
+            new ClientServiceImpl(services))
+        .map(service -> service.bind(replies).build())
         .map(service -> ServerInterceptors.interceptForward(service, interceptors))
         .forEach(builder::addService);
     try {

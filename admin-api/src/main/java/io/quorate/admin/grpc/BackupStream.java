@@ -3,6 +3,8 @@ package io.quorate.admin.grpc;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.quorate.admin.Protos;
 import io.quorate.admin.v1.BackupResponse;
 import io.quorate.raftqueue.api.admin.Backup;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -31,9 +33,8 @@ final class BackupStream {
   /** Completes when the caller can receive the next response. */
   private volatile CompletableFuture<Void> room = new CompletableFuture<>();
 
-  BackupStream(
-      ServerCallStreamObserver<BackupResponse> observer, Backup backup, Executor executor) {
-    this.observer = observer;
+  BackupStream(StreamObserver<BackupResponse> observer, Backup backup, Executor executor) {
+    this.observer = (ServerCallStreamObserver<BackupResponse>) observer;
     this.backup = backup;
     this.executor = executor;
   }
@@ -86,12 +87,7 @@ final class BackupStream {
   }
 
   private void send(Backup.Part part) {
-    observer.onNext(
-        BackupResponse.newBuilder()
-            .setFile(part.file())
-            .setData(part.data())
-            .setLast(part.isLast())
-            .build());
+    observer.onNext(Protos.copy(part, BackupResponse.getDefaultInstance()));
   }
 
   private void end(@Nullable Throwable failure) {

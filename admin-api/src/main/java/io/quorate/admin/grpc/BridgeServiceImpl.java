@@ -1,7 +1,8 @@
 package io.quorate.admin.grpc;
 
-import io.grpc.stub.StreamObserver;
+import io.quorate.admin.Protos;
 import io.quorate.admin.Structs;
+import io.quorate.admin.grpc.Replies.Call;
 import io.quorate.admin.service.BridgeOperations;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
@@ -9,49 +10,48 @@ import io.quorate.admin.v1.Bridge;
 import io.quorate.admin.v1.BridgeAction;
 import io.quorate.admin.v1.BridgeServiceGrpc;
 import io.quorate.admin.v1.ControlBridgeRequest;
-import io.quorate.admin.v1.ControlBridgeResponse;
 import io.quorate.admin.v1.DeleteParameterRequest;
 import io.quorate.admin.v1.DeleteParameterResponse;
 import io.quorate.admin.v1.ListBridgesRequest;
 import io.quorate.admin.v1.ListBridgesResponse;
 import io.quorate.admin.v1.MoveMessagesRequest;
 import io.quorate.admin.v1.MoveMessagesResponse;
-import io.quorate.admin.v1.Parameter;
 import io.quorate.admin.v1.ParameterName;
 import io.quorate.admin.v1.SetParameterRequest;
 import io.quorate.admin.v1.SetParameterResponse;
 import io.quorate.raftqueue.api.admin.Bridges;
-import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /** Lists and changes shovels and federation. */
-final class BridgeServiceImpl extends BridgeServiceGrpc.BridgeServiceImplBase {
+final class BridgeServiceImpl implements Methods.Service {
 
-  private final Replies replies;
   private final Services services;
   private final BridgeOperations bridges;
 
-  BridgeServiceImpl(Replies replies, Services services) {
-    this.replies = replies;
+  BridgeServiceImpl(Services services) {
     this.services = services;
     this.bridges = services.bridges();
   }
 
   @Override
-  public void listBridges(
-      ListBridgesRequest request, StreamObserver<ListBridgesResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          Right.requireVisible(call.user(), request.getVhost());
-          return bridges
-              .status(call.user())
-              .thenApplyAsync(all -> list(call.user(), request, all), services.executor());
-        });
+  public Methods bind(Replies replies) {
+    return new Methods(BridgeServiceGrpc.getServiceDescriptor(), replies)
+        .add(BridgeServiceGrpc.getListBridgesMethod(), this::listBridges)
+        .add(BridgeServiceGrpc.getSetParameterMethod(), this::setParameter)
+        .add(BridgeServiceGrpc.getDeleteParameterMethod(), this::deleteParameter)
+        .addEmpty(BridgeServiceGrpc.getControlBridgeMethod(), this::controlBridge)
+        .add(BridgeServiceGrpc.getMoveMessagesMethod(), this::moveMessages);
+  }
+
+  private CompletableFuture<ListBridgesResponse> listBridges(
+      ListBridgesRequest request, Call call) {
+    Right.requireVisible(call.user(), request.getVhost());
+    return bridges
+        .status(call.user())
+        .thenApplyAsync(all -> list(call.user(), request, all), services.executor());
   }
 
   private ListBridgesResponse list(
@@ -71,55 +71,40 @@ final class BridgeServiceImpl extends BridgeServiceGrpc.BridgeServiceImplBase {
           .filter(
               one ->
                   name.isEmpty() || (one.component().equals(component) && one.name().equals(name)))
-          .forEach(one -> response.addParameters(toMessage(one)));
+          .forEach(one -> Protos.fill(one, response.addParametersBuilder()));
     }
     return response.build();
   }
 
-  @Override
-  public void setParameter(
-      SetParameterRequest request, StreamObserver<SetParameterResponse> observer) {
+  private CompletableFuture<SetParameterResponse> setParameter(
+      SetParameterRequest request, Call call) {
     ParameterName key = request.getParameter();
-    replies.replyWith(
-        observer,
-        call ->
-            bridges
-                .put(
-                    call.user(),
-                    Replies.vhost(key.getVhost()),
-                    key.getComponent(),
-                    key.getName(),
-                    Structs.toObject(request.getValue()),
-                    request.getPlan())
-                .thenApply(isNew -> SetParameterResponse.newBuilder().setCreated(isNew).build()));
+    return bridges
+        .put(
+            call.user(),
+            Replies.vhost(key.getVhost()),
+            key.getComponent(),
+            key.getName(),
+            Structs.toObject(request.getValue()),
+            request.getPlan())
+        .thenApply(isNew -> SetParameterResponse.newBuilder().setCreated(isNew).build());
   }
 
-  @Override
-  public void deleteParameter(
-      DeleteParameterRequest request, StreamObserver<DeleteParameterResponse> observer) {
+  private CompletableFuture<DeleteParameterResponse> deleteParameter(
+      DeleteParameterRequest request, Call call) {
     ParameterName key = request.getParameter();
-    replies.replyWith(
-        observer,
-        call ->
-            bridges
-                .delete(
-                    call.user(),
-                    Replies.vhost(key.getVhost()),
-                    key.getComponent(),
-                    key.getName(),
-                    request.getPlan())
-                .thenApply(
-                    existed -> DeleteParameterResponse.newBuilder().setMissing(!existed).build()));
+    return bridges
+        .delete(
+            call.user(),
+            Replies.vhost(key.getVhost()),
+            key.getComponent(),
+            key.getName(),
+            request.getPlan())
+        .thenApply(existed -> DeleteParameterResponse.newBuilder().setMissing(!existed).build());
   }
 
-  @Override
-  public void controlBridge(
-      ControlBridgeRequest request, StreamObserver<ControlBridgeResponse> observer) {
-    replies.replyWith(
-        observer,
-        call ->
-            control(call.user(), request.getParameter(), request.getAction())
-                .thenApply(done -> ControlBridgeResponse.getDefaultInstance()));
+  private CompletableFuture<?> controlBridge(ControlBridgeRequest request, Call call) {
+    return control(call.user(), request.getParameter(), request.getAction());
   }
 
   private CompletableFuture<Void> control(
@@ -135,36 +120,22 @@ final class BridgeServiceImpl extends BridgeServiceGrpc.BridgeServiceImplBase {
     };
   }
 
-  @Override
-  public void moveMessages(
-      MoveMessagesRequest request, StreamObserver<MoveMessagesResponse> observer) {
+  private CompletableFuture<MoveMessagesResponse> moveMessages(
+      MoveMessagesRequest request, Call call) {
     String vhost = Replies.vhost(request.getVhost());
-    replies.replyWith(
-        observer,
-        call ->
-            bridges
-                .move(
-                    call.asClient(vhost),
-                    vhost,
-                    request.getFrom(),
-                    request.getTo(),
-                    request.getLimit(),
-                    request.getPlan())
-                .thenApply(name -> MoveMessagesResponse.newBuilder().setShovel(name).build()));
+    return bridges
+        .move(
+            call.asClient(vhost),
+            vhost,
+            request.getFrom(),
+            request.getTo(),
+            request.getLimit(),
+            request.getPlan())
+        .thenApply(name -> MoveMessagesResponse.newBuilder().setShovel(name).build());
   }
 
   private static Bridge toMessage(Bridges.Status status) {
-    Bridge.Builder bridge =
-        Bridge.newBuilder()
-            .setKind(status.kind())
-            .setVhost(status.vhost())
-            .setName(status.name())
-            .setState(status.state().name().toLowerCase(Locale.ROOT))
-            .setReason(status.reason())
-            .setForwarded(status.forwarded())
-            .setPending(status.pending())
-            .setExactlyOnce(status.isExactlyOnce())
-            .setDetails(Structs.of(status.details()));
+    Bridge.Builder bridge = Protos.fill(status, Bridge.newBuilder(), "node", "remaining");
     if (status.node() != 0) {
       bridge.setNode(status.node());
     }
@@ -172,15 +143,5 @@ final class BridgeServiceImpl extends BridgeServiceGrpc.BridgeServiceImplBase {
       bridge.setRemaining(status.remaining());
     }
     return bridge.build();
-  }
-
-  private static Parameter toMessage(ParameterDefinition parameter) {
-    return Parameter.newBuilder()
-        .setVhost(parameter.vhost())
-        .setComponent(parameter.component())
-        .setName(parameter.name())
-        .setValue(Structs.value(parameter.value()))
-        .setPaused(parameter.isPaused())
-        .build();
   }
 }

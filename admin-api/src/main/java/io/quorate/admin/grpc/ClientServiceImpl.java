@@ -1,6 +1,6 @@
 package io.quorate.admin.grpc;
 
-import io.grpc.stub.StreamObserver;
+import io.quorate.admin.grpc.Replies.Call;
 import io.quorate.admin.service.ChannelView;
 import io.quorate.admin.service.Clients;
 import io.quorate.admin.service.ConnectionView;
@@ -30,18 +30,25 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Lists the clients of all nodes, and closes connections. */
-final class ClientServiceImpl extends ClientServiceGrpc.ClientServiceImplBase {
+final class ClientServiceImpl implements Methods.Service {
 
   private static final int MAX_ITEMS = 10_000;
 
-  private final Replies replies;
   private final Broker broker;
   private final Clients clients;
 
-  ClientServiceImpl(Replies replies, Services services) {
-    this.replies = replies;
+  ClientServiceImpl(Services services) {
     this.broker = services.broker();
     this.clients = services.clients();
+  }
+
+  @Override
+  public Methods bind(Replies replies) {
+    return new Methods(ClientServiceGrpc.getServiceDescriptor(), replies)
+        .add(ClientServiceGrpc.getListConnectionsMethod(), this::listConnections)
+        .add(ClientServiceGrpc.getCloseConnectionsMethod(), this::closeConnections)
+        .add(ClientServiceGrpc.getListChannelsMethod(), this::listChannels)
+        .add(ClientServiceGrpc.getListConsumersMethod(), this::listConsumers);
   }
 
   /**
@@ -76,17 +83,13 @@ final class ClientServiceImpl extends ClientServiceGrpc.ClientServiceImplBase {
 
   // ---- connections
 
-  @Override
-  public void listConnections(
-      ListConnectionsRequest request, StreamObserver<ListConnectionsResponse> observer) {
+  private CompletableFuture<ListConnectionsResponse> listConnections(
+      ListConnectionsRequest request, Call call) {
     Predicate<ConnectionView> isChosen =
         one -> isWanted(request.getVhost(), one.vhost()) && isWanted(request.getUser(), one.user());
-    replies.replyWith(
-        observer,
-        call ->
-            clients
-                .connections(call.user(), isChosen, call.statsMs())
-                .thenApply(found -> toConnections(found, request.getMaxItems())));
+    return clients
+        .connections(call.user(), isChosen, call.statsMs())
+        .thenApply(found -> toConnections(found, request.getMaxItems()));
   }
 
   private static ListConnectionsResponse toConnections(List<ConnectionView> found, int max) {
@@ -111,30 +114,24 @@ final class ClientServiceImpl extends ClientServiceGrpc.ClientServiceImplBase {
     return response.setTruncated(found.size() > response.getConnectionsCount()).build();
   }
 
-  @Override
-  public void closeConnections(
-      CloseConnectionsRequest request, StreamObserver<CloseConnectionsResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          if (request.getNamesCount() == 0 && request.getUser().isEmpty()) {
-            throw Replies.invalid("missing names: expected connections, or a user");
-          }
-          String reason = request.getReason().isEmpty() ? Clients.CLOSED : request.getReason();
-          return clients
-              .close(
-                  call.user(),
-                  isNamed(request),
-                  request.getUser().isEmpty() ? request.getNamesCount() : Integer.MAX_VALUE,
-                  request.getPlan() ? null : reason,
-                  call.statsMs())
-              .thenApply(
-                  closed ->
-                      CloseConnectionsResponse.newBuilder()
-                          .addAllConnections(
-                              closed.stream().map(ConnectionView::name).sorted().toList())
-                          .build());
-        });
+  private CompletableFuture<CloseConnectionsResponse> closeConnections(
+      CloseConnectionsRequest request, Call call) {
+    if (request.getNamesCount() == 0 && request.getUser().isEmpty()) {
+      throw Replies.invalid("missing names: expected connections, or a user");
+    }
+    String reason = request.getReason().isEmpty() ? Clients.CLOSED : request.getReason();
+    return clients
+        .close(
+            call.user(),
+            isNamed(request),
+            request.getUser().isEmpty() ? request.getNamesCount() : Integer.MAX_VALUE,
+            request.getPlan() ? null : reason,
+            call.statsMs())
+        .thenApply(
+            closed ->
+                CloseConnectionsResponse.newBuilder()
+                    .addAllConnections(closed.stream().map(ConnectionView::name).sorted().toList())
+                    .build());
   }
 
   private static Predicate<ConnectionView> isNamed(CloseConnectionsRequest request) {
@@ -147,16 +144,11 @@ final class ClientServiceImpl extends ClientServiceGrpc.ClientServiceImplBase {
 
   // ---- channels
 
-  @Override
-  public void listChannels(
-      ListChannelsRequest request, StreamObserver<ListChannelsResponse> observer) {
-    replies.replyWith(
-        observer,
-        call ->
-            clients
-                .channels(
-                    call.user(), one -> isWanted(request.getVhost(), one.vhost()), call.statsMs())
-                .thenApply(found -> toChannels(found, request.getMaxItems())));
+  private CompletableFuture<ListChannelsResponse> listChannels(
+      ListChannelsRequest request, Call call) {
+    return clients
+        .channels(call.user(), one -> isWanted(request.getVhost(), one.vhost()), call.statsMs())
+        .thenApply(found -> toChannels(found, request.getMaxItems()));
   }
 
   private static ListChannelsResponse toChannels(List<ChannelView> found, int max) {
@@ -181,17 +173,14 @@ final class ClientServiceImpl extends ClientServiceGrpc.ClientServiceImplBase {
 
   // ---- consumers
 
-  @Override
-  public void listConsumers(
-      ListConsumersRequest request, StreamObserver<ListConsumersResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> request.getQueue().isEmpty() ? ofAllQueues(request, call) : ofQueue(request, call));
+  private CompletableFuture<ListConsumersResponse> listConsumers(
+      ListConsumersRequest request, Call call) {
+    return request.getQueue().isEmpty() ? ofAllQueues(request, call) : ofQueue(request, call);
   }
 
   /** Asks for the oldest messages only of the consumers in the reply. */
   private CompletableFuture<ListConsumersResponse> ofAllQueues(
-      ListConsumersRequest request, Replies.Call call) {
+      ListConsumersRequest request, Call call) {
     long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(call.statsMs());
     return clients
         .consumers(
@@ -206,7 +195,7 @@ final class ClientServiceImpl extends ClientServiceGrpc.ClientServiceImplBase {
   }
 
   private CompletableFuture<ListConsumersResponse> ofQueue(
-      ListConsumersRequest request, Replies.Call call) {
+      ListConsumersRequest request, Call call) {
     String vhost = Replies.vhost(request.getVhost());
     Right.requireVisible(call.user(), vhost);
     return broker

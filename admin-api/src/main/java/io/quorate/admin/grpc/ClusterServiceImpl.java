@@ -1,55 +1,64 @@
 package io.quorate.admin.grpc;
 
-import io.grpc.stub.ServerCallStreamObserver;
-import io.grpc.stub.StreamObserver;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.grpc.stub.ServerCalls;
+import io.quorate.admin.grpc.Replies.Call;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.NodeUsage;
 import io.quorate.admin.service.RunningJobs;
 import io.quorate.admin.service.Services;
-import io.quorate.admin.v1.BackupRequest;
-import io.quorate.admin.v1.BackupResponse;
 import io.quorate.admin.v1.ClusterServiceGrpc;
-import io.quorate.admin.v1.FoundRequest;
 import io.quorate.admin.v1.FoundResponse;
 import io.quorate.admin.v1.GetStatusRequest;
 import io.quorate.admin.v1.GetStatusResponse;
-import io.quorate.admin.v1.ListJobsRequest;
-import io.quorate.admin.v1.ListJobsResponse;
 import io.quorate.admin.v1.Node;
-import io.quorate.admin.v1.RecoverRequest;
-import io.quorate.admin.v1.RecoverResponse;
-import io.quorate.admin.v1.SetNodeStateRequest;
-import io.quorate.admin.v1.SetNodeStateResponse;
-import io.quorate.admin.v1.UpgradeRequest;
-import io.quorate.admin.v1.UpgradeResponse;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /** Summarizes the state of the nodes and the Raft groups. */
-final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase {
-
-  private final Replies replies;
-  private final Services services;
-
-  ClusterServiceImpl(Replies replies, Services services) {
-    this.replies = replies;
-    this.services = services;
-  }
+record ClusterServiceImpl(Services services) implements Methods.Service {
 
   @Override
-  public void getStatus(GetStatusRequest request, StreamObserver<GetStatusResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          CompletableFuture<Map<Integer, NodeUsage>> usage =
-              request.getUsage()
-                  ? services.reports().all(NodeReports.USAGE, call.statsMs())
-                  : CompletableFuture.completedFuture(Map.of());
-          return services
-              .groups()
-              .all(call.statsMs())
-              .thenCombine(usage, (all, found) -> withUsage(services.summary().of(all), found));
-        });
+  public Methods bind(Replies replies) {
+    return new Methods(ClusterServiceGrpc.getServiceDescriptor(), replies)
+        .add(ClusterServiceGrpc.getGetStatusMethod(), this::getStatus)
+        .add(
+            ClusterServiceGrpc.getSetNodeStateMethod(),
+            (request, call) -> services.maintenance().setNodeState(request))
+        .add(
+            ClusterServiceGrpc.getListJobsMethod(),
+            (request, call) -> new RunningJobs(services).list(request, call.statsMs()))
+        .add(
+            ClusterServiceGrpc.getFoundMethod(),
+            (request, call) ->
+                completedFuture(
+                    FoundResponse.newBuilder()
+                        .addAllAbsentNodes(services.status().found())
+                        .build()))
+        .add(
+            ClusterServiceGrpc.getRecoverMethod(),
+            (request, call) -> services.maintenance().recover(request))
+        .add(
+            ClusterServiceGrpc.getUpgradeMethod(),
+            (request, call) -> services.maintenance().upgrade(request.getPlan()))
+        .addHandler(
+            ClusterServiceGrpc.getBackupMethod(),
+            ServerCalls.asyncServerStreamingCall(
+                (request, observer) ->
+                    new BackupStream(observer, services.status().backup(), services.executor())
+                        .start()));
+  }
+
+  private CompletableFuture<GetStatusResponse> getStatus(GetStatusRequest request, Call call) {
+    CompletableFuture<Map<Integer, NodeUsage>> usage =
+        request.getUsage()
+            ? services.reports().all(NodeReports.USAGE, call.statsMs())
+            : completedFuture(Map.of());
+    return services
+        .groups()
+        .all(call.statsMs())
+        .thenCombine(usage, (all, found) -> withUsage(services.summary().of(all), found));
   }
 
   private static GetStatusResponse withUsage(
@@ -68,44 +77,5 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
       }
     }
     return response.build();
-  }
-
-  @Override
-  public void setNodeState(
-      SetNodeStateRequest request, StreamObserver<SetNodeStateResponse> observer) {
-    replies.replyWith(observer, call -> services.maintenance().setNodeState(request));
-  }
-
-  @Override
-  public void listJobs(ListJobsRequest request, StreamObserver<ListJobsResponse> observer) {
-    replies.replyWith(observer, call -> new RunningJobs(services).list(request, call.statsMs()));
-  }
-
-  @Override
-  public void found(FoundRequest request, StreamObserver<FoundResponse> observer) {
-    replies.replyWith(
-        observer,
-        call ->
-            CompletableFuture.completedFuture(
-                FoundResponse.newBuilder().addAllAbsentNodes(services.status().found()).build()));
-  }
-
-  @Override
-  public void recover(RecoverRequest request, StreamObserver<RecoverResponse> observer) {
-    replies.replyWith(observer, call -> services.maintenance().recover(request));
-  }
-
-  @Override
-  public void backup(BackupRequest request, StreamObserver<BackupResponse> observer) {
-    new BackupStream(
-            (ServerCallStreamObserver<BackupResponse>) observer,
-            services.status().backup(),
-            services.executor())
-        .start();
-  }
-
-  @Override
-  public void upgrade(UpgradeRequest request, StreamObserver<UpgradeResponse> observer) {
-    replies.replyWith(observer, timeouts -> services.maintenance().upgrade(request.getPlan()));
   }
 }

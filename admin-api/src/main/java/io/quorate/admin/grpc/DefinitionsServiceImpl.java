@@ -3,7 +3,9 @@ package io.quorate.admin.grpc;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.quorate.admin.Protos;
 import io.quorate.admin.definitions.Definitions;
 import io.quorate.admin.definitions.DefinitionsText;
 import io.quorate.admin.definitions.ImportReport;
@@ -12,7 +14,6 @@ import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.DefinitionsServiceGrpc;
 import io.quorate.admin.v1.ExportDefinitionsRequest;
 import io.quorate.admin.v1.ExportDefinitionsResponse;
-import io.quorate.admin.v1.ImportCounts;
 import io.quorate.admin.v1.ImportDefinitionsRequest;
 import io.quorate.admin.v1.ImportDefinitionsResponse;
 import io.quorate.admin.v1.ImportProgress;
@@ -33,7 +34,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Exports and imports definitions. */
-final class DefinitionsServiceImpl extends DefinitionsServiceGrpc.DefinitionsServiceImplBase {
+final class DefinitionsServiceImpl implements Methods.Service {
 
   private static final int PART_BYTES = 32 * 1024;
 
@@ -58,7 +59,17 @@ final class DefinitionsServiceImpl extends DefinitionsServiceGrpc.DefinitionsSer
   }
 
   @Override
-  public void exportDefinitions(
+  public Methods bind(Replies replies) {
+    return new Methods(DefinitionsServiceGrpc.getServiceDescriptor(), replies)
+        .addHandler(
+            DefinitionsServiceGrpc.getExportDefinitionsMethod(),
+            ServerCalls.asyncServerStreamingCall(this::exportDefinitions))
+        .addHandler(
+            DefinitionsServiceGrpc.getImportDefinitionsMethod(),
+            ServerCalls.asyncBidiStreamingCall(Upload::new));
+  }
+
+  private void exportDefinitions(
       ExportDefinitionsRequest request, StreamObserver<ExportDefinitionsResponse> observer) {
     ServerCallStreamObserver<ExportDefinitionsResponse> stream =
         (ServerCallStreamObserver<ExportDefinitionsResponse>) observer;
@@ -96,12 +107,6 @@ final class DefinitionsServiceImpl extends DefinitionsServiceGrpc.DefinitionsSer
     return file.toByteString();
   }
 
-  @Override
-  public StreamObserver<ImportDefinitionsRequest> importDefinitions(
-      StreamObserver<ImportDefinitionsResponse> observer) {
-    return new Upload((ServerCallStreamObserver<ImportDefinitionsResponse>) observer);
-  }
-
   /** A file that a caller sends, and then its import. */
   private final class Upload implements StreamObserver<ImportDefinitionsRequest> {
 
@@ -111,8 +116,8 @@ final class DefinitionsServiceImpl extends DefinitionsServiceGrpc.DefinitionsSer
     private ImportDefinitionsRequest last = ImportDefinitionsRequest.getDefaultInstance();
     private volatile Definitions.Progress progress = new Definitions.Progress(0, 0);
 
-    Upload(ServerCallStreamObserver<ImportDefinitionsResponse> observer) {
-      this.observer = observer;
+    Upload(StreamObserver<ImportDefinitionsResponse> responses) {
+      this.observer = (ServerCallStreamObserver<ImportDefinitionsResponse>) responses;
       observer.setOnCancelHandler(() -> {}); // gRPC then discards later responses
       if (!importing.compareAndSet(false, true)) {
         received.complete(null);
@@ -194,7 +199,10 @@ final class DefinitionsServiceImpl extends DefinitionsServiceGrpc.DefinitionsSer
                 if (failure != null) {
                   observer.onError(Replies.status(failure, 0).asException());
                 } else if (report.isEmpty()) {
-                  observer.onNext(toMessage(progress));
+                  observer.onNext(
+                      ImportDefinitionsResponse.newBuilder()
+                          .setProgress(Protos.copy(progress, ImportProgress.getDefaultInstance()))
+                          .build());
                   respond(result);
                 } else {
                   observer.onNext(
@@ -208,30 +216,13 @@ final class DefinitionsServiceImpl extends DefinitionsServiceGrpc.DefinitionsSer
     }
   }
 
-  private static ImportDefinitionsResponse toMessage(Definitions.Progress progress) {
-    return ImportDefinitionsResponse.newBuilder()
-        .setProgress(
-            ImportProgress.newBuilder().setDone(progress.done()).setTotal(progress.total()))
-        .build();
-  }
-
   static io.quorate.admin.v1.ImportReport toMessage(ImportReport report) {
-    io.quorate.admin.v1.ImportReport.Builder message =
-        io.quorate.admin.v1.ImportReport.newBuilder()
-            .setApplied(report.isApplied())
-            .addAllChanged(report.changed())
-            .addAllRefused(report.refused())
-            .addAllWarnings(report.warnings());
+    var message = Protos.fill(report, io.quorate.admin.v1.ImportReport.newBuilder(), "counts");
     report
         .counts()
         .forEach(
             (kind, counts) ->
-                message.addCounts(
-                    ImportCounts.newBuilder()
-                        .setKind(kind)
-                        .setCreated(counts.created())
-                        .setChanged(counts.changed())
-                        .setUnchanged(counts.unchanged())));
+                Protos.fill(counts, message.addCountsBuilder().setKind(kind), "kind"));
     return message.build();
   }
 }

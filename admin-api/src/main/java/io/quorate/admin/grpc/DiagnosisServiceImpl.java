@@ -1,8 +1,7 @@
 package io.quorate.admin.grpc;
 
-import io.grpc.stub.StreamObserver;
+import io.quorate.admin.grpc.Replies.Call;
 import io.quorate.admin.service.Services;
-import io.quorate.admin.service.diagnosis.AuditLine;
 import io.quorate.admin.service.diagnosis.ClusterAudit;
 import io.quorate.admin.service.diagnosis.ClusterReport;
 import io.quorate.admin.service.diagnosis.Doctor;
@@ -10,126 +9,61 @@ import io.quorate.admin.service.flows.Flows;
 import io.quorate.admin.service.stories.MessageSearch;
 import io.quorate.admin.v1.DiagnosisServiceGrpc;
 import io.quorate.admin.v1.FindMessagesRequest;
-import io.quorate.admin.v1.FindMessagesResponse;
-import io.quorate.admin.v1.GetReportRequest;
-import io.quorate.admin.v1.GetReportResponse;
-import io.quorate.admin.v1.ListAuditRequest;
-import io.quorate.admin.v1.ListAuditResponse;
-import io.quorate.admin.v1.ListFindingsRequest;
-import io.quorate.admin.v1.ListFindingsResponse;
 import io.quorate.admin.v1.ListFlowsRequest;
 import io.quorate.admin.v1.ListFlowsResponse;
+import io.quorate.raftqueue.api.records.RecordSearch.Field;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /** Reads what the nodes have recorded and counted, and collects a report. */
-final class DiagnosisServiceImpl extends DiagnosisServiceGrpc.DiagnosisServiceImplBase {
+record DiagnosisServiceImpl(Services services) implements Methods.Service {
 
-  private final Replies replies;
-  private final Services services;
-
-  DiagnosisServiceImpl(Replies replies, Services services) {
-    this.replies = replies;
-    this.services = services;
+  @Override
+  public Methods bind(Replies replies) {
+    return new Methods(DiagnosisServiceGrpc.getServiceDescriptor(), replies)
+        .add(
+            DiagnosisServiceGrpc.getListAuditMethod(),
+            (request, call) ->
+                new ClusterAudit(services)
+                    .find(
+                        request.getText(), request.getSinceMs(), request.getLimit(), waitMs(call)))
+        .addCopying(
+            DiagnosisServiceGrpc.getFindMessagesMethod(),
+            (request, call) -> new MessageSearch(services, call.user()).find(queryOf(request)))
+        .add(DiagnosisServiceGrpc.getListFlowsMethod(), this::listFlows)
+        .add(
+            DiagnosisServiceGrpc.getListFindingsMethod(),
+            (request, call) -> new Doctor(services, call.user(), waitMs(call)).examine())
+        .add(
+            DiagnosisServiceGrpc.getGetReportMethod(),
+            (request, call) -> new ClusterReport(services).collect(waitMs(call)));
   }
 
   /** A node that hangs must leave time for the reply with the others. */
-  private static long waitMs(Replies.Call call) {
+  private static long waitMs(Call call) {
     return call.callMs() / 3 * 2;
   }
 
-  @Override
-  public void listAudit(ListAuditRequest request, StreamObserver<ListAuditResponse> observer) {
-    replies.replyWith(
-        observer,
-        call ->
-            new ClusterAudit(services)
-                .find(request.getText(), request.getSinceMs(), request.getLimit(), waitMs(call))
-                .thenApply(DiagnosisServiceImpl::toMessage));
+  private static MessageSearch.Query queryOf(FindMessagesRequest request) {
+    Map<Field, String> texts =
+        switch (request.getKnownCase()) {
+          case MESSAGE_ID -> Map.of(Field.MESSAGE_ID, request.getMessageId());
+          case CORRELATION_ID -> Map.of(Field.CORRELATION_ID, request.getCorrelationId());
+          case ROUTING_KEY -> Map.of(Field.ROUTING_KEY, request.getRoutingKey());
+          case QUEUE -> Map.of(Field.QUEUE, request.getQueue());
+          case KNOWN_NOT_SET -> Map.of();
+        };
+    return new MessageSearch.Query(
+        texts, request.getVhost(), request.getSinceMs(), request.getUntilMs(), request.getLimit());
   }
 
-  private static ListAuditResponse toMessage(ClusterAudit.Result found) {
-    ListAuditResponse.Builder response = ListAuditResponse.newBuilder().addAllGaps(found.gaps());
-    for (AuditLine line : found.lines()) {
-      response
-          .addLinesBuilder()
-          .setTimeMs(line.timeMs())
-          .setNode(line.node())
-          .setAction(line.action())
-          .setEvent(line.event())
-          .setOutcome(line.outcome())
-          .setUser(line.user())
-          .setPeer(line.peer())
-          .setDetails(line.details());
-    }
-    return response.build();
-  }
-
-  @Override
-  public void findMessages(
-      FindMessagesRequest request, StreamObserver<FindMessagesResponse> observer) {
-    replies.replyWith(
-        observer,
-        call ->
-            new MessageSearch(services, call.user())
-                .find(StoryMessages.queryOf(request))
-                .thenApply(StoryMessages::of));
-  }
-
-  @Override
-  public void listFlows(ListFlowsRequest request, StreamObserver<ListFlowsResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          Flows flows = new Flows(services, call.user(), call.statsMs());
-          CompletableFuture<Flows.Uses> uses =
-              switch (request.getSubjectCase()) {
-                case EXCHANGE ->
-                    flows.ofExchange(Replies.vhost(request.getVhost()), request.getExchange());
-                case CONNECTION -> flows.ofConnection(request.getConnection());
-                case SUBJECT_NOT_SET ->
-                    throw Replies.invalid("missing subject: expected an exchange or a connection");
-              };
-          return uses.thenApply(FlowMessages::of);
-        });
-  }
-
-  @Override
-  public void listFindings(
-      ListFindingsRequest request, StreamObserver<ListFindingsResponse> observer) {
-    replies.replyWith(
-        observer,
-        call ->
-            new Doctor(services, call.user(), waitMs(call))
-                .examine()
-                .thenApply(DiagnosisServiceImpl::toFindings));
-  }
-
-  private static ListFindingsResponse toFindings(Doctor.Examination examination) {
-    ListFindingsResponse.Builder response =
-        ListFindingsResponse.newBuilder().addAllNotChecked(examination.notChecked());
-    for (Doctor.Finding finding : examination.findings()) {
-      response
-          .addFindingsBuilder()
-          .setCheck(finding.check())
-          .setSeverity(finding.severity())
-          .setText(finding.text())
-          .setRemedy(finding.remedy());
-    }
-    return response.build();
-  }
-
-  @Override
-  public void getReport(GetReportRequest request, StreamObserver<GetReportResponse> observer) {
-    replies.replyWith(
-        observer,
-        call ->
-            new ClusterReport(services)
-                .collect(waitMs(call))
-                .thenApply(
-                    report ->
-                        GetReportResponse.newBuilder()
-                            .setArchive(report.archive())
-                            .addAllSilentNodes(report.silentNodes())
-                            .build()));
+  private CompletableFuture<ListFlowsResponse> listFlows(ListFlowsRequest request, Call call) {
+    Flows flows = new Flows(services, call.user(), call.statsMs());
+    return switch (request.getSubjectCase()) {
+      case EXCHANGE -> flows.ofExchange(Replies.vhost(request.getVhost()), request.getExchange());
+      case CONNECTION -> flows.ofConnection(request.getConnection());
+      case SUBJECT_NOT_SET ->
+          throw Replies.invalid("missing subject: expected an exchange or a connection");
+    };
   }
 }

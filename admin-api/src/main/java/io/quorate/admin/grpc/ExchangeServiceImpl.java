@@ -1,14 +1,13 @@
 package io.quorate.admin.grpc;
 
-import io.grpc.stub.StreamObserver;
+import io.quorate.admin.Protos;
 import io.quorate.admin.Structs;
+import io.quorate.admin.grpc.Replies.Call;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.AddBindingRequest;
-import io.quorate.admin.v1.AddBindingResponse;
 import io.quorate.admin.v1.Binding;
 import io.quorate.admin.v1.DeclareExchangeRequest;
-import io.quorate.admin.v1.DeclareExchangeResponse;
 import io.quorate.admin.v1.DeleteExchangeRequest;
 import io.quorate.admin.v1.DeleteExchangeResponse;
 import io.quorate.admin.v1.Exchange;
@@ -18,7 +17,6 @@ import io.quorate.admin.v1.ListBindingsResponse;
 import io.quorate.admin.v1.ListExchangesRequest;
 import io.quorate.admin.v1.ListExchangesResponse;
 import io.quorate.admin.v1.RemoveBindingRequest;
-import io.quorate.admin.v1.RemoveBindingResponse;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
@@ -32,18 +30,27 @@ import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /** Lists and changes exchanges and bindings, by the rights of AMQP. */
-final class ExchangeServiceImpl extends ExchangeServiceGrpc.ExchangeServiceImplBase {
+final class ExchangeServiceImpl implements Methods.Service {
 
   private static final int MAX_BINDINGS = 10_000;
 
-  private final Replies replies;
   private final Services services;
   private final Broker broker;
 
-  ExchangeServiceImpl(Replies replies, Services services) {
-    this.replies = replies;
+  ExchangeServiceImpl(Services services) {
     this.services = services;
     this.broker = services.broker();
+  }
+
+  @Override
+  public Methods bind(Replies replies) {
+    return new Methods(ExchangeServiceGrpc.getServiceDescriptor(), replies)
+        .add(ExchangeServiceGrpc.getListExchangesMethod(), this::listExchanges)
+        .addEmpty(ExchangeServiceGrpc.getDeclareExchangeMethod(), this::declareExchange)
+        .add(ExchangeServiceGrpc.getDeleteExchangeMethod(), this::deleteExchange)
+        .add(ExchangeServiceGrpc.getListBindingsMethod(), this::listBindings)
+        .addEmpty(ExchangeServiceGrpc.getAddBindingMethod(), this::addBinding)
+        .addEmpty(ExchangeServiceGrpc.getRemoveBindingMethod(), this::removeBinding);
   }
 
   /**
@@ -52,90 +59,61 @@ final class ExchangeServiceImpl extends ExchangeServiceGrpc.ExchangeServiceImplB
    * @param vhost empty for all that the caller sees
    */
   private <T> CompletableFuture<T> read(
-      Replies.Call call, String vhost, BiFunction<Catalog, List<String>, T> read) {
+      Call call, String vhost, BiFunction<Catalog, List<String>, T> read) {
     Right.requireVisible(call.user(), vhost);
     return Replies.requireVhost(broker, call.user(), vhost)
         .thenApply(
             known -> read.apply(broker.catalog(), vhost.isEmpty() ? vhosts(call) : List.of(vhost)));
   }
 
-  private List<String> vhosts(Replies.Call call) {
+  private List<String> vhosts(Call call) {
     List<VhostDefinition> visible = services.accounts().vhostsVisibleTo(call.user());
     return visible.stream().map(VhostDefinition::name).toList();
   }
 
-  private VhostOperations operations(Replies.Call call, String vhost, boolean isPlan) {
+  private VhostOperations operations(Call call, String vhost, boolean isPlan) {
     return services.operations(call.asClient(vhost), vhost, isPlan);
   }
 
   // ---- exchanges
 
-  @Override
-  public void listExchanges(
-      ListExchangesRequest request, StreamObserver<ListExchangesResponse> observer) {
-    replies.replyWith(
-        observer,
-        call ->
-            read(
-                call,
-                request.getVhost(),
-                (catalog, vhosts) ->
-                    ListExchangesResponse.newBuilder()
-                        .addAllExchanges(
-                            vhosts.stream()
-                                .flatMap(vhost -> catalog.listedExchanges(vhost).stream())
-                                .map(ExchangeServiceImpl::toMessage)
-                                .toList())
-                        .build()));
-  }
-
-  private static Exchange toMessage(ExchangeDefinition exchange) {
-    return Exchange.newBuilder()
-        .setVhost(exchange.vhost())
-        .setName(exchange.name())
-        .setType(exchange.type())
-        .setDurable(exchange.durable())
-        .setAutoDelete(exchange.autoDelete())
-        .setInternal(exchange.internal())
-        .setArguments(Structs.of(exchange.arguments()))
-        .build();
-  }
-
-  @Override
-  public void declareExchange(
-      DeclareExchangeRequest request, StreamObserver<DeclareExchangeResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          Exchange given = request.getExchange();
-          String vhost = Replies.vhost(given.getVhost());
-          return operations(call, vhost, request.getPlan())
-              .declareExchange(
-                  new ExchangeDefinition(
-                      vhost,
-                      given.getName(),
-                      given.getType().isEmpty() ? "direct" : given.getType(),
-                      given.getDurable(),
-                      given.getAutoDelete(),
-                      given.getInternal(),
-                      Structs.toMap(given.getArguments())))
-              .thenApply(done -> DeclareExchangeResponse.getDefaultInstance());
+  private CompletableFuture<ListExchangesResponse> listExchanges(
+      ListExchangesRequest request, Call call) {
+    return read(
+        call,
+        request.getVhost(),
+        (catalog, vhosts) -> {
+          ListExchangesResponse.Builder response = ListExchangesResponse.newBuilder();
+          vhosts.stream()
+              .flatMap(vhost -> catalog.listedExchanges(vhost).stream())
+              .forEach(one -> Protos.fill(one, response.addExchangesBuilder()));
+          return response.build();
         });
   }
 
-  @Override
-  public void deleteExchange(
-      DeleteExchangeRequest request, StreamObserver<DeleteExchangeResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          String vhost = Replies.vhost(request.getVhost());
-          String name = request.getName();
-          VhostOperations operations = operations(call, vhost, request.getPlan());
-          return read(call, vhost, (catalog, vhosts) -> describe(catalog, vhost, name))
-              .thenCompose(
-                  response -> operations.deleteExchange(name, false).thenApply(done -> response));
-        });
+  private CompletableFuture<?> declareExchange(DeclareExchangeRequest request, Call call) {
+    Exchange given = request.getExchange();
+    String vhost = Replies.vhost(given.getVhost());
+    return operations(call, vhost, request.getPlan())
+        .declareExchange(
+            new ExchangeDefinition(
+                vhost,
+                given.getName(),
+                given.getType().isEmpty() ? "direct" : given.getType(),
+                given.getDurable(),
+                given.getAutoDelete(),
+                given.getInternal(),
+                Structs.toMap(given.getArguments())));
+  }
+
+  private CompletableFuture<DeleteExchangeResponse> deleteExchange(
+      DeleteExchangeRequest request, Call call) {
+    String vhost = Replies.vhost(request.getVhost());
+    String name = request.getName();
+    VhostOperations operations = operations(call, vhost, request.getPlan());
+    return read(call, vhost, (catalog, vhosts) -> describe(catalog, vhost, name))
+        .thenCompose(
+            response -> operations.deleteExchange(name, false).thenApply(done -> response));
   }
 
   private static DeleteExchangeResponse describe(Catalog catalog, String vhost, String name) {
@@ -153,32 +131,27 @@ final class ExchangeServiceImpl extends ExchangeServiceGrpc.ExchangeServiceImplB
 
   // ---- bindings
 
-  @Override
-  public void listBindings(
-      ListBindingsRequest request, StreamObserver<ListBindingsResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          int requested = request.getMaxItems();
-          int max = requested <= 0 ? MAX_BINDINGS : Math.min(requested, MAX_BINDINGS);
-          boolean isNamed = !request.getSource().isEmpty() || !request.getDestination().isEmpty();
-          return read(
-              call,
-              isNamed ? Replies.vhost(request.getVhost()) : request.getVhost(),
-              (catalog, vhosts) -> {
-                List<Binding> found =
-                    vhosts.stream()
-                        .flatMap(vhost -> catalog.bindings(vhost).stream())
-                        .filter(one -> isChosen(one, request))
-                        .filter(one -> namesInternal(request) || !catalog.isInternal(one))
-                        .limit(max + 1L)
-                        .map(ExchangeServiceImpl::toMessage)
-                        .toList();
-                return ListBindingsResponse.newBuilder()
-                    .addAllBindings(found.subList(0, Math.min(max, found.size())))
-                    .setTruncated(found.size() > max)
-                    .build();
-              });
+  private CompletableFuture<ListBindingsResponse> listBindings(
+      ListBindingsRequest request, Call call) {
+    int requested = request.getMaxItems();
+    int max = requested <= 0 ? MAX_BINDINGS : Math.min(requested, MAX_BINDINGS);
+    boolean isNamed = !request.getSource().isEmpty() || !request.getDestination().isEmpty();
+    return read(
+        call,
+        isNamed ? Replies.vhost(request.getVhost()) : request.getVhost(),
+        (catalog, vhosts) -> {
+          List<Binding> found =
+              vhosts.stream()
+                  .flatMap(vhost -> catalog.bindings(vhost).stream())
+                  .filter(one -> isChosen(one, request))
+                  .filter(one -> namesInternal(request) || !catalog.isInternal(one))
+                  .limit(max + 1L)
+                  .map(one -> Protos.copy(one, Binding.getDefaultInstance()))
+                  .toList();
+          return ListBindingsResponse.newBuilder()
+              .addAllBindings(found.subList(0, Math.min(max, found.size())))
+              .setTruncated(found.size() > max)
+              .build();
         });
   }
 
@@ -193,39 +166,17 @@ final class ExchangeServiceImpl extends ExchangeServiceGrpc.ExchangeServiceImplB
             || request.getDestination().equals(binding.destination()));
   }
 
-  static Binding toMessage(BindingDefinition binding) {
-    return Binding.newBuilder()
-        .setVhost(binding.vhost())
-        .setSource(binding.source())
-        .setDestination(binding.destination())
-        .setToExchange(!binding.toQueue())
-        .setRoutingKey(binding.routingKey())
-        .setArguments(Structs.of(binding.arguments()))
-        .build();
+  private CompletableFuture<?> addBinding(AddBindingRequest request, Call call) {
+    return change(call, request.getBinding(), request.getPlan(), VhostOperations::bind);
   }
 
-  @Override
-  public void addBinding(AddBindingRequest request, StreamObserver<AddBindingResponse> observer) {
-    replies.replyWith(
-        observer,
-        call ->
-            change(call, request.getBinding(), request.getPlan(), VhostOperations::bind)
-                .thenApply(done -> AddBindingResponse.getDefaultInstance()));
-  }
-
-  @Override
-  public void removeBinding(
-      RemoveBindingRequest request, StreamObserver<RemoveBindingResponse> observer) {
-    replies.replyWith(
-        observer,
-        call ->
-            change(call, request.getBinding(), request.getPlan(), VhostOperations::unbind)
-                .thenApply(done -> RemoveBindingResponse.getDefaultInstance()));
+  private CompletableFuture<?> removeBinding(RemoveBindingRequest request, Call call) {
+    return change(call, request.getBinding(), request.getPlan(), VhostOperations::unbind);
   }
 
   /** Asks the latest catalog: the queue may just have been declared again, as exclusive. */
   private CompletableFuture<?> change(
-      Replies.Call call,
+      Call call,
       Binding given,
       boolean isPlan,
       BiFunction<VhostOperations, BindingDefinition, CompletableFuture<?>> change) {

@@ -2,8 +2,8 @@ package io.quorate.admin.grpc;
 
 import io.grpc.Context;
 import io.grpc.Deadline;
-import io.grpc.stub.StreamObserver;
 import io.quorate.admin.Structs;
+import io.quorate.admin.grpc.Replies.Call;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.QueueRepairs;
 import io.quorate.admin.service.Services;
@@ -24,7 +24,6 @@ import io.quorate.admin.v1.PublishMessageResponse;
 import io.quorate.admin.v1.ReleaseMode;
 import io.quorate.admin.v1.RepairAction;
 import io.quorate.admin.v1.RepairMessagesRequest;
-import io.quorate.admin.v1.RepairMessagesResponse;
 import io.quorate.message.v1.Delivery;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
@@ -32,84 +31,84 @@ import io.quorate.raftqueue.api.message.Messages;
 import io.quorate.raftqueue.api.message.PeekOptions;
 import io.quorate.raftqueue.api.message.Repair;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /** Publishes, gets and reads single messages, as a connection of the caller could. */
-final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase {
+final class MessageServiceImpl implements Methods.Service {
 
   private static final int PAGE_SIZE = 100;
 
   /** Queues that a reply names; it has the number of all. */
   private static final int MAX_NAMES = 100;
 
-  private final Replies replies;
   private final Services services;
   private final Messages messages;
 
-  MessageServiceImpl(Replies replies, Services services) {
-    this.replies = replies;
+  MessageServiceImpl(Services services) {
     this.services = services;
     this.messages = services.messages();
   }
 
   @Override
-  public void peekMessages(
-      PeekMessagesRequest request, StreamObserver<PeekMessagesResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          requireQueue(request.getQueue());
-          long position = require("position", request.getPosition());
-          int max = (int) require("max_messages", request.getMaxMessages());
-          int bodyBytes =
-              request.hasMaxBodyBytes()
-                  ? (int) require("max_body_bytes", request.getMaxBodyBytes())
-                  : Integer.MAX_VALUE;
-          boolean fromEnd = request.getBackwards() && position == 0;
-          PeekOptions options =
-              new PeekOptions(
-                  fromEnd ? PeekOptions.END : position,
-                  request.getBackwards(),
-                  max == 0 ? PAGE_SIZE : max,
-                  bodyBytes);
-          String vhost = Replies.vhost(request.getVhost());
-          return services.stream(call.asClient(vhost), vhost, request.getQueue())
-              .peek(request.getFrom(), options)
-              .thenApply(
-                  page ->
-                      PeekMessagesResponse.newBuilder()
-                          .addAllMessages(page.messages().stream().map(this::toPeeked).toList())
-                          .setNextPosition(page.next())
-                          .build());
-        });
+  public Methods bind(Replies replies) {
+    return new Methods(MessageServiceGrpc.getServiceDescriptor(), replies)
+        .add(MessageServiceGrpc.getPeekMessagesMethod(), this::peekMessages)
+        .add(MessageServiceGrpc.getPublishMessageMethod(), this::publishMessage)
+        .add(MessageServiceGrpc.getGetMessagesMethod(), this::getMessages)
+        .add(MessageServiceGrpc.getCancelDelayedMessagesMethod(), this::cancelDelayedMessages)
+        .addCopying(MessageServiceGrpc.getRepairMessagesMethod(), this::repairMessages)
+        .add(MessageServiceGrpc.getGetTransformedMessageMethod(), this::getTransformedMessage);
   }
 
-  @Override
-  public void publishMessage(
-      PublishMessageRequest request, StreamObserver<PublishMessageResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          String vhost = Replies.vhost(request.getVhost());
-          return messages
-              .publish(
-                  call.asClient(vhost),
-                  vhost,
-                  request.getExchange(),
-                  request.getRoutingKey(),
-                  Structs.toMap(request.getProperties()),
-                  request.getBody(),
-                  request.getPlan())
-              .thenApply(
-                  queues ->
-                      PublishMessageResponse.newBuilder()
-                          .setRouted(!queues.isEmpty())
-                          .setQueueCount(queues.size())
-                          .addAllQueues(names(queues))
-                          .build());
-        });
+  private CompletableFuture<PeekMessagesResponse> peekMessages(
+      PeekMessagesRequest request, Call call) {
+    requireQueue(request.getQueue());
+    long position = require("position", request.getPosition());
+    int max = (int) require("max_messages", request.getMaxMessages());
+    int bodyBytes =
+        request.hasMaxBodyBytes()
+            ? (int) require("max_body_bytes", request.getMaxBodyBytes())
+            : Integer.MAX_VALUE;
+    boolean fromEnd = request.getBackwards() && position == 0;
+    PeekOptions options =
+        new PeekOptions(
+            fromEnd ? PeekOptions.END : position,
+            request.getBackwards(),
+            max == 0 ? PAGE_SIZE : max,
+            bodyBytes);
+    String vhost = Replies.vhost(request.getVhost());
+    return services.stream(call.asClient(vhost), vhost, request.getQueue())
+        .peek(request.getFrom(), options)
+        .thenApply(
+            page ->
+                PeekMessagesResponse.newBuilder()
+                    .addAllMessages(page.messages().stream().map(this::toPeeked).toList())
+                    .setNextPosition(page.next())
+                    .build());
+  }
+
+  private CompletableFuture<PublishMessageResponse> publishMessage(
+      PublishMessageRequest request, Call call) {
+    String vhost = Replies.vhost(request.getVhost());
+    return messages
+        .publish(
+            call.asClient(vhost),
+            vhost,
+            request.getExchange(),
+            request.getRoutingKey(),
+            Structs.toMap(request.getProperties()),
+            request.getBody(),
+            request.getPlan())
+        .thenApply(
+            queues ->
+                PublishMessageResponse.newBuilder()
+                    .setRouted(!queues.isEmpty())
+                    .setQueueCount(queues.size())
+                    .addAllQueues(names(queues))
+                    .build());
   }
 
   /** Without those that were deleted meanwhile. */
@@ -122,76 +121,58 @@ final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase
         .toList();
   }
 
-  @Override
-  public void getMessages(
-      GetMessagesRequest request, StreamObserver<GetMessagesResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          requireQueue(request.getQueue());
-          int max = (int) require("max_messages", request.getMaxMessages());
-          if (max > Messages.MAX_GET) {
-            throw Replies.invalid(
-                "invalid max_messages: expected at most " + Messages.MAX_GET + ", got " + max);
-          }
-          String vhost = Replies.vhost(request.getVhost());
-          return messages
-              .get(
-                  call.asClient(vhost),
-                  vhost,
-                  request.getQueue(),
-                  Math.max(1, max),
-                  services.settings().get(AdminSettings.GET_BYTES),
-                  release(request.getRelease()),
-                  isAwaited(call))
-              .thenApply(
-                  got ->
-                      GetMessagesResponse.newBuilder()
-                          .addAllMessages(
-                              got.stream()
-                                  .map(one -> toMessage(one, one.getMessage().getBody().size()))
-                                  .toList())
-                          .build());
-        });
+  private CompletableFuture<GetMessagesResponse> getMessages(
+      GetMessagesRequest request, Call call) {
+    requireQueue(request.getQueue());
+    int max = (int) require("max_messages", request.getMaxMessages());
+    if (max > Messages.MAX_GET) {
+      throw Replies.invalid(
+          "invalid max_messages: expected at most " + Messages.MAX_GET + ", got " + max);
+    }
+    String vhost = Replies.vhost(request.getVhost());
+    return messages
+        .get(
+            call.asClient(vhost),
+            vhost,
+            request.getQueue(),
+            Math.max(1, max),
+            services.settings().get(AdminSettings.GET_BYTES),
+            release(request.getRelease()),
+            isAwaited(call))
+        .thenApply(
+            got ->
+                GetMessagesResponse.newBuilder()
+                    .addAllMessages(
+                        got.stream()
+                            .map(one -> toMessage(one, one.getMessage().getBody().size()))
+                            .toList())
+                    .build());
   }
 
-  @Override
-  public void cancelDelayedMessages(
-      CancelDelayedMessagesRequest request,
-      StreamObserver<CancelDelayedMessagesResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          requireQueue(request.getQueue());
-          String vhost = Replies.vhost(request.getVhost());
-          return messages
-              .cancelDelayed(call.asClient(vhost), vhost, request.getQueue(), request.getKey())
-              .thenApply(
-                  found -> CancelDelayedMessagesResponse.newBuilder().setCancelled(found).build());
-        });
+  private CompletableFuture<CancelDelayedMessagesResponse> cancelDelayedMessages(
+      CancelDelayedMessagesRequest request, Call call) {
+    requireQueue(request.getQueue());
+    String vhost = Replies.vhost(request.getVhost());
+    return messages
+        .cancelDelayed(call.asClient(vhost), vhost, request.getQueue(), request.getKey())
+        .thenApply(found -> CancelDelayedMessagesResponse.newBuilder().setCancelled(found).build());
   }
 
-  @Override
-  public void repairMessages(
-      RepairMessagesRequest request, StreamObserver<RepairMessagesResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          requireQueue(request.getQueue());
-          String vhost = Replies.vhost(request.getVhost());
-          Repair repair =
-              new Repair(
-                  action(request.getAction()),
-                  request.getTo(),
-                  request.getPositionsList(),
-                  request.getAll(),
-                  request.getFromPosition(),
-                  request.getLastPosition(),
-                  request.getPlan());
-          return new QueueRepairs(services, call.asClient(vhost), vhost, request.getQueue())
-              .repair(repair, isAwaited(call))
-              .thenApply(MessageServiceImpl::toMessage);
-        });
+  private CompletableFuture<QueueRepairs.RepairView> repairMessages(
+      RepairMessagesRequest request, Call call) {
+    requireQueue(request.getQueue());
+    String vhost = Replies.vhost(request.getVhost());
+    Repair repair =
+        new Repair(
+            action(request.getAction()),
+            request.getTo(),
+            request.getPositionsList(),
+            request.getAll(),
+            request.getFromPosition(),
+            request.getLastPosition(),
+            request.getPlan());
+    return new QueueRepairs(services, call.asClient(vhost), vhost, request.getQueue())
+        .repair(repair, isAwaited(call));
   }
 
   private static Repair.Action action(RepairAction action) {
@@ -204,33 +185,28 @@ final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase
     };
   }
 
-  @Override
-  public void getTransformedMessage(
-      GetTransformedMessageRequest request,
-      StreamObserver<GetTransformedMessageResponse> observer) {
-    replies.replyWith(
-        observer,
-        call ->
-            messages
-                .transform(
-                    request.getSteps(),
-                    request.getExchange(),
-                    request.getRoutingKey(),
-                    Structs.toMap(request.getProperties()),
-                    request.getBody())
-                .thenApply(
-                    transformed ->
-                        GetTransformedMessageResponse.newBuilder()
-                            .setMessage(
-                                toMessage(
-                                    Delivery.newBuilder().setMessage(transformed.message()).build(),
-                                    transformed.message().getBody().size()))
-                            .setNanoseconds(transformed.nanos())
-                            .build()));
+  private CompletableFuture<GetTransformedMessageResponse> getTransformedMessage(
+      GetTransformedMessageRequest request, Call call) {
+    return messages
+        .transform(
+            request.getSteps(),
+            request.getExchange(),
+            request.getRoutingKey(),
+            Structs.toMap(request.getProperties()),
+            request.getBody())
+        .thenApply(
+            transformed ->
+                GetTransformedMessageResponse.newBuilder()
+                    .setMessage(
+                        toMessage(
+                            Delivery.newBuilder().setMessage(transformed.message()).build(),
+                            transformed.message().getBody().size()))
+                    .setNanoseconds(transformed.nanos())
+                    .build());
   }
 
   /** A quarter of the time is left for the release of the messages and for the reply. */
-  private static BooleanSupplier isAwaited(Replies.Call call) {
+  private static BooleanSupplier isAwaited(Call call) {
     Context context = Context.current();
     Deadline deadline = Deadline.after(call.callMs() * 3 / 4, TimeUnit.MILLISECONDS);
     return () -> !context.isCancelled() && !deadline.isExpired();
@@ -278,24 +254,6 @@ final class MessageServiceImpl extends MessageServiceGrpc.MessageServiceImplBase
       message.setOffset(peeked.getOffset()).setTimeMs(peeked.getTimeMs());
     }
     return message.build();
-  }
-
-  private static RepairMessagesResponse toMessage(Repair.Result result) {
-    RepairMessagesResponse.Builder response =
-        RepairMessagesResponse.newBuilder()
-            .setMessages(result.messages())
-            .putAllTargets(result.targets())
-            .setSkippedTotal(result.skippedTotal())
-            .setNextPosition(result.next())
-            .setLastPosition(result.last());
-    for (Repair.Skipped one : result.skipped()) {
-      response
-          .addSkippedBuilder()
-          .setPosition(one.position())
-          .setReason(one.reason())
-          .setText(one.text());
-    }
-    return response.build();
   }
 
   private Message toMessage(Delivery delivery, long bodyBytes) {

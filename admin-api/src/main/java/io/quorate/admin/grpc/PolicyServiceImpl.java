@@ -1,6 +1,7 @@
 package io.quorate.admin.grpc;
 
-import io.grpc.stub.StreamObserver;
+import io.quorate.admin.Protos;
+import io.quorate.admin.grpc.Replies.Call;
 import io.quorate.admin.service.PolicyChanges;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.DeletePolicyRequest;
@@ -22,72 +23,67 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /** Lists and changes policies. */
-final class PolicyServiceImpl extends PolicyServiceGrpc.PolicyServiceImplBase {
+final class PolicyServiceImpl implements Methods.Service {
 
-  private final Replies replies;
   private final Services services;
   private final Broker broker;
   private final PolicyChanges policies;
 
-  PolicyServiceImpl(Replies replies, Services services) {
-    this.replies = replies;
+  PolicyServiceImpl(Services services) {
     this.services = services;
     this.broker = services.broker();
     this.policies = services.policies();
   }
 
   @Override
-  public void listPolicies(
-      ListPoliciesRequest request, StreamObserver<ListPoliciesResponse> observer) {
-    replies.replyWith(observer, call -> CompletableFuture.completedFuture(list(call)));
+  public Methods bind(Replies replies) {
+    return new Methods(PolicyServiceGrpc.getServiceDescriptor(), replies)
+        .add(PolicyServiceGrpc.getListPoliciesMethod(), this::listPolicies)
+        .add(PolicyServiceGrpc.getSetPolicyMethod(), this::setPolicy)
+        .add(PolicyServiceGrpc.getDeletePolicyMethod(), this::deletePolicy);
   }
 
-  private ListPoliciesResponse list(Replies.Call call) {
+  private CompletableFuture<ListPoliciesResponse> listPolicies(
+      ListPoliciesRequest request, Call call) {
+    return CompletableFuture.completedFuture(list(call));
+  }
+
+  private ListPoliciesResponse list(Call call) {
     ListPoliciesResponse.Builder response = ListPoliciesResponse.newBuilder();
     policies.visibleTo(call.user()).forEach(policy -> response.addPolicies(toMessage(policy)));
     return response.build();
   }
 
-  @Override
-  public void setPolicy(SetPolicyRequest request, StreamObserver<SetPolicyResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          PolicyDefinition policy = toDefinition(request.getPolicy());
-          return policies
-              .put(call.user(), policy, request.getPlan())
-              .thenApplyAsync(
-                  done ->
-                      SetPolicyResponse.newBuilder()
-                          .setQueues(broker.catalog().queuesOf(policy).size())
-                          .addAllWarnings(new UnusedSettings(broker.catalog()).warningsOf(policy))
-                          .build(),
-                  services.executor());
-        });
+  private CompletableFuture<SetPolicyResponse> setPolicy(SetPolicyRequest request, Call call) {
+    PolicyDefinition policy = toDefinition(request.getPolicy());
+    return policies
+        .put(call.user(), policy, request.getPlan())
+        .thenApplyAsync(
+            done ->
+                SetPolicyResponse.newBuilder()
+                    .setQueues(broker.catalog().queuesOf(policy).size())
+                    .addAllWarnings(new UnusedSettings(broker.catalog()).warningsOf(policy))
+                    .build(),
+            services.executor());
   }
 
-  @Override
-  public void deletePolicy(
-      DeletePolicyRequest request, StreamObserver<DeletePolicyResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          String vhost = Replies.vhost(request.getVhost());
-          PolicyChanges.requireRight(call.user(), vhost, request.getOperator()); // before the scan
-          return broker
-              .refreshCatalog()
-              .thenApplyAsync(refreshed -> describe(vhost, request), services.executor())
-              .thenCompose(
-                  response ->
-                      policies
-                          .delete(
-                              call.user(),
-                              vhost,
-                              request.getName(),
-                              request.getOperator(),
-                              request.getPlan())
-                          .thenApply(done -> response));
-        });
+  private CompletableFuture<DeletePolicyResponse> deletePolicy(
+      DeletePolicyRequest request, Call call) {
+    String vhost = Replies.vhost(request.getVhost());
+    PolicyChanges.requireRight(call.user(), vhost, request.getOperator()); // before the scan
+    return broker
+        .refreshCatalog()
+        .thenApplyAsync(refreshed -> describe(vhost, request), services.executor())
+        .thenCompose(
+            response ->
+                policies
+                    .delete(
+                        call.user(),
+                        vhost,
+                        request.getName(),
+                        request.getOperator(),
+                        request.getPlan())
+                    .thenApply(done -> response));
   }
 
   private DeletePolicyResponse describe(String vhost, DeletePolicyRequest request) {
@@ -130,14 +126,7 @@ final class PolicyServiceImpl extends PolicyServiceGrpc.PolicyServiceImplBase {
   }
 
   private static Policy toMessage(PolicyDefinition definition) {
-    Policy.Builder policy =
-        Policy.newBuilder()
-            .setVhost(definition.vhost())
-            .setName(definition.name())
-            .setOperator(definition.operator())
-            .setPattern(definition.pattern())
-            .setAppliesTo(definition.appliesTo())
-            .setPriority(definition.priority());
+    Policy.Builder policy = Protos.fill(definition, Policy.newBuilder(), "settings");
     new TreeMap<>(definition.settings())
         .forEach(
             (key, value) -> {

@@ -1,8 +1,9 @@
 package io.quorate.admin.grpc;
 
 import io.grpc.Status;
-import io.grpc.stub.StreamObserver;
+import io.quorate.admin.Protos;
 import io.quorate.admin.Structs;
+import io.quorate.admin.grpc.Replies.Call;
 import io.quorate.admin.service.QueueFilter;
 import io.quorate.admin.service.QueueRepairs;
 import io.quorate.admin.service.QueueStatsCollector;
@@ -22,7 +23,6 @@ import io.quorate.admin.v1.ListQueuesResponse;
 import io.quorate.admin.v1.MoveQueueRequest;
 import io.quorate.admin.v1.MoveQueueResponse;
 import io.quorate.admin.v1.PauseQueueRequest;
-import io.quorate.admin.v1.PauseQueueResponse;
 import io.quorate.admin.v1.PurgeQueueRequest;
 import io.quorate.admin.v1.PurgeQueueResponse;
 import io.quorate.admin.v1.QuarantineQueueRequest;
@@ -30,6 +30,7 @@ import io.quorate.admin.v1.QuarantineQueueResponse;
 import io.quorate.admin.v1.Queue;
 import io.quorate.admin.v1.QueueServiceGrpc;
 import io.quorate.admin.v1.Shard;
+import io.quorate.admin.v1.UndoOffer;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.raftqueue.api.access.VhostOperations;
@@ -54,34 +55,40 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Lists, shows, purges and deletes queues. */
-final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
+final class QueueServiceImpl implements Methods.Service {
 
-  private final Replies replies;
   private final Services services;
   private final Broker broker;
 
-  QueueServiceImpl(Replies replies, Services services) {
-    this.replies = replies;
+  QueueServiceImpl(Services services) {
     this.services = services;
     this.broker = services.broker();
   }
 
   @Override
-  public void listQueues(ListQueuesRequest request, StreamObserver<ListQueuesResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          QueuePage page = QueuePage.of(request, services.settings());
-          Right.requireVisible(call.user(), request.getVhost());
-          QueueFilter filter =
-              QueueFilter.parse(request.getFilter(), broker.catalog(), services.problems());
-          return Replies.requireVhost(broker, call.user(), request.getVhost())
-              .thenComposeAsync(known -> list(page, filter, call), services.executor());
-        });
+  public Methods bind(Replies replies) {
+    return new Methods(QueueServiceGrpc.getServiceDescriptor(), replies)
+        .add(QueueServiceGrpc.getListQueuesMethod(), this::listQueues)
+        .add(QueueServiceGrpc.getGetQueueMethod(), this::getQueue)
+        .add(QueueServiceGrpc.getDeclareQueueMethod(), this::declareQueue)
+        .add(QueueServiceGrpc.getPurgeQueueMethod(), this::purgeQueue)
+        .addEmpty(QueueServiceGrpc.getPauseQueueMethod(), this::pauseQueue)
+        .add(QueueServiceGrpc.getQuarantineQueueMethod(), this::quarantineQueue)
+        .add(QueueServiceGrpc.getMoveQueueMethod(), this::moveQueue)
+        .add(QueueServiceGrpc.getDeleteQueueMethod(), this::deleteQueue);
+  }
+
+  private CompletableFuture<ListQueuesResponse> listQueues(ListQueuesRequest request, Call call) {
+    QueuePage page = QueuePage.of(request, services.settings());
+    Right.requireVisible(call.user(), request.getVhost());
+    QueueFilter filter =
+        QueueFilter.parse(request.getFilter(), broker.catalog(), services.problems());
+    return Replies.requireVhost(broker, call.user(), request.getVhost())
+        .thenComposeAsync(known -> list(page, filter, call), services.executor());
   }
 
   private CompletableFuture<ListQueuesResponse> list(
-      QueuePage page, QueueFilter filter, Replies.Call call) {
+      QueuePage page, QueueFilter filter, Call call) {
     ListQueuesResponse.Builder response = ListQueuesResponse.newBuilder();
     return services
         .stats()
@@ -99,35 +106,25 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
             });
   }
 
-  @Override
-  public void getQueue(GetQueueRequest request, StreamObserver<GetQueueResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          String vhost = Replies.vhost(request.getVhost());
-          String name = request.getName();
-          Right.requireVisible(call.user(), vhost);
-          if (name.isEmpty()) {
-            throw Replies.invalid("missing name: expected the name of a queue");
-          }
-          return find(call.user(), vhost, name)
-              .thenComposeAsync(
-                  queue -> request.getWithFlows() ? showWithFlows(queue, call) : show(queue, call),
-                  services.executor());
-        });
+  private CompletableFuture<GetQueueResponse> getQueue(GetQueueRequest request, Call call) {
+    String vhost = Replies.vhost(request.getVhost());
+    String name = request.getName();
+    Right.requireVisible(call.user(), vhost);
+    if (name.isEmpty()) {
+      throw Replies.invalid("missing name: expected the name of a queue");
+    }
+    return find(call.user(), vhost, name)
+        .thenComposeAsync(
+            queue -> request.getWithFlows() ? showWithFlows(queue, call) : show(queue, call),
+            services.executor());
   }
 
-  @Override
-  public void declareQueue(
-      DeclareQueueRequest request, StreamObserver<DeclareQueueResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          String vhost = Replies.vhost(request.getVhost());
-          Map<String, Object> arguments = Structs.toMap(request.getArguments());
-          return declare(call.asClient(vhost), vhost, request, arguments)
-              .thenApply(isNew -> DeclareQueueResponse.newBuilder().setCreated(isNew).build());
-        });
+  private CompletableFuture<DeclareQueueResponse> declareQueue(
+      DeclareQueueRequest request, Call call) {
+    String vhost = Replies.vhost(request.getVhost());
+    Map<String, Object> arguments = Structs.toMap(request.getArguments());
+    return declare(call.asClient(vhost), vhost, request, arguments)
+        .thenApply(isNew -> DeclareQueueResponse.newBuilder().setCreated(isNew).build());
   }
 
   private CompletableFuture<Boolean> declare(
@@ -148,110 +145,80 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
             request.getPartitions(), request.getBindingKeysList(), arguments, request.getPlan());
   }
 
-  @Override
-  public void purgeQueue(PurgeQueueRequest request, StreamObserver<PurgeQueueResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          String vhost = Replies.vhost(request.getVhost());
-          String name = request.getName();
-          VhostOperations operations = services.operations(call.asClient(vhost), vhost, false);
-          QueueDefinition kept = request.getForever() ? null : broker.catalog().queue(vhost, name);
-          CompletableFuture<PurgeQueueResponse> purged =
-              request.getPlan()
-                  ? operations
-                      .readableQueue(name)
-                      .thenCompose(
-                          queue ->
-                              statsOf(queue, call)
-                                  .thenApply(
-                                      known ->
-                                          purged(
-                                              ready(known),
-                                              Undo.ofPlan(broker, queue, known.stats()))))
-                  : operations
-                      .purgeQueue(name, request.getForever())
-                      .thenCompose(
-                          ready ->
-                              Undo.find(broker.trash(), kept, true, ready, call.statsMs())
-                                  .thenApply(undo -> purged(ready, undo)));
-          return purged.exceptionallyCompose(
-              failure ->
-                  CompletableFuture.failedFuture(
-                      RefusedException.is(failure, RefusedException.Reason.NOT_FOUND)
-                          ? noQueue(call.user(), vhost, name)
-                          : failure));
-        });
+  private CompletableFuture<PurgeQueueResponse> purgeQueue(PurgeQueueRequest request, Call call) {
+    String vhost = Replies.vhost(request.getVhost());
+    String name = request.getName();
+    VhostOperations operations = services.operations(call.asClient(vhost), vhost, false);
+    QueueDefinition kept = request.getForever() ? null : broker.catalog().queue(vhost, name);
+    CompletableFuture<PurgeQueueResponse> purged =
+        request.getPlan()
+            ? operations
+                .readableQueue(name)
+                .thenCompose(
+                    queue ->
+                        statsOf(queue, call)
+                            .thenApply(
+                                known ->
+                                    purged(
+                                        ready(known), Undo.ofPlan(broker, queue, known.stats()))))
+            : operations
+                .purgeQueue(name, request.getForever())
+                .thenCompose(
+                    ready ->
+                        Undo.find(broker.trash(), kept, true, ready, call.statsMs())
+                            .thenApply(undo -> purged(ready, undo)));
+    return purged.exceptionallyCompose(
+        failure ->
+            CompletableFuture.failedFuture(
+                RefusedException.is(failure, RefusedException.Reason.NOT_FOUND)
+                    ? noQueue(call.user(), vhost, name)
+                    : failure));
   }
 
-  private static PurgeQueueResponse purged(long messages, Undo undo) {
-    return PurgeQueueResponse.newBuilder()
-        .setMessages(messages)
-        .setUndo(TrashServiceImpl.toMessage(undo))
-        .build();
+  private static PurgeQueueResponse purged(long messages, UndoOffer undo) {
+    return PurgeQueueResponse.newBuilder().setMessages(messages).setUndo(undo).build();
   }
 
-  @Override
-  public void pauseQueue(PauseQueueRequest request, StreamObserver<PauseQueueResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          String vhost = Replies.vhost(request.getVhost());
-          return new QueueRepairs(services, call.asClient(vhost), vhost, request.getName())
-              .setPaused(!request.getResume())
-              .thenApply(done -> PauseQueueResponse.getDefaultInstance());
-        });
+  private CompletableFuture<?> pauseQueue(PauseQueueRequest request, Call call) {
+    String vhost = Replies.vhost(request.getVhost());
+    return new QueueRepairs(services, call.asClient(vhost), vhost, request.getName())
+        .setPaused(!request.getResume());
   }
 
-  @Override
-  public void quarantineQueue(
-      QuarantineQueueRequest request, StreamObserver<QuarantineQueueResponse> observer) {
-    replies.replyWith(
-        observer,
-        call ->
-            (request.hasShard()
-                    ? CompletableFuture.completedFuture(
-                        new QueueRef(request.getNumber(), request.getShard()))
-                    : find(call.user(), Replies.vhost(request.getVhost()), request.getName())
-                        .thenApply(QueueDefinition::ref))
-                .thenCompose(services.status()::quarantine)
-                .thenApply(
-                    nodes ->
-                        QuarantineQueueResponse.newBuilder().addAllRestartNodes(nodes).build()));
+  private CompletableFuture<QuarantineQueueResponse> quarantineQueue(
+      QuarantineQueueRequest request, Call call) {
+    return (request.hasShard()
+            ? CompletableFuture.completedFuture(
+                new QueueRef(request.getNumber(), request.getShard()))
+            : find(call.user(), Replies.vhost(request.getVhost()), request.getName())
+                .thenApply(QueueDefinition::ref))
+        .thenCompose(services.status()::quarantine)
+        .thenApply(nodes -> QuarantineQueueResponse.newBuilder().addAllRestartNodes(nodes).build());
   }
 
-  @Override
-  public void moveQueue(MoveQueueRequest request, StreamObserver<MoveQueueResponse> observer) {
-    replies.replyWith(
-        observer,
-        call ->
-            find(call.user(), Replies.vhost(request.getVhost()), request.getName())
-                .thenCompose(queue -> services.moves().change(queue, request, call.statsMs())));
+  private CompletableFuture<MoveQueueResponse> moveQueue(MoveQueueRequest request, Call call) {
+    return find(call.user(), Replies.vhost(request.getVhost()), request.getName())
+        .thenCompose(queue -> services.moves().change(queue, request, call.statsMs()));
   }
 
-  @Override
-  public void deleteQueue(
-      DeleteQueueRequest request, StreamObserver<DeleteQueueResponse> observer) {
-    replies.replyWith(
-        observer,
-        call -> {
-          String vhost = Replies.vhost(request.getVhost());
-          String name = request.getName();
-          VhostOperations operations = services.operations(call.asClient(vhost), vhost, false);
-          return broker
-              .refreshCatalog()
-              .thenCompose(
-                  refreshed ->
-                      request.getPlan()
-                          ? operations
-                              .deletableQueue(name)
-                              .thenCompose(queue -> planDeletion(queue, call))
-                          : delete(operations, vhost, request, call));
-        });
+  private CompletableFuture<DeleteQueueResponse> deleteQueue(
+      DeleteQueueRequest request, Call call) {
+    String vhost = Replies.vhost(request.getVhost());
+    String name = request.getName();
+    VhostOperations operations = services.operations(call.asClient(vhost), vhost, false);
+    return broker
+        .refreshCatalog()
+        .thenCompose(
+            refreshed ->
+                request.getPlan()
+                    ? operations
+                        .deletableQueue(name)
+                        .thenCompose(queue -> planDeletion(queue, call))
+                    : delete(operations, vhost, request, call));
   }
 
   private CompletableFuture<DeleteQueueResponse> delete(
-      VhostOperations operations, String vhost, DeleteQueueRequest request, Replies.Call call) {
+      VhostOperations operations, String vhost, DeleteQueueRequest request, Call call) {
     QueueDefinition kept =
         request.getForever() ? null : broker.catalog().queue(vhost, request.getName());
     return operations
@@ -265,14 +232,14 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
   /**
    * @param ready empty if there was no such queue
    */
-  private static DeleteQueueResponse deleted(Optional<Long> ready, Undo undo) {
+  private static DeleteQueueResponse deleted(Optional<Long> ready, UndoOffer undo) {
     DeleteQueueResponse.Builder response = DeleteQueueResponse.newBuilder();
     ready.ifPresent(response::setMessages);
-    return response.setMissing(ready.isEmpty()).setUndo(TrashServiceImpl.toMessage(undo)).build();
+    return response.setMissing(ready.isEmpty()).setUndo(undo).build();
   }
 
   private CompletableFuture<DeleteQueueResponse> planDeletion(
-      Optional<QueueDefinition> queue, Replies.Call call) {
+      Optional<QueueDefinition> queue, Call call) {
     if (queue.isEmpty()) {
       return CompletableFuture.completedFuture(deleted(Optional.empty(), Undo.NEEDLESS));
     }
@@ -281,8 +248,7 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
             known -> {
               DeleteQueueResponse.Builder response = DeleteQueueResponse.newBuilder();
               QueueStats counts = known.stats();
-              response.setUndo(
-                  TrashServiceImpl.toMessage(Undo.ofPlan(broker, queue.get(), counts)));
+              response.setUndo(Undo.ofPlan(broker, queue.get(), counts));
               if (counts != null) {
                 response.setConsumers(counts.consumers()).setMessages(counts.messages());
               }
@@ -303,8 +269,7 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
     return known.ready();
   }
 
-  private CompletableFuture<QueueStatsCollector.Figures> statsOf(
-      QueueDefinition queue, Replies.Call call) {
+  private CompletableFuture<QueueStatsCollector.Figures> statsOf(QueueDefinition queue, Call call) {
     return services
         .stats()
         .of(List.of(queue), call.statsMs())
@@ -328,15 +293,14 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
         : Replies.noQueue(broker.catalog(), user, vhost, name);
   }
 
-  private CompletableFuture<GetQueueResponse> showWithFlows(
-      QueueDefinition queue, Replies.Call call) {
+  private CompletableFuture<GetQueueResponse> showWithFlows(QueueDefinition queue, Call call) {
     return show(queue, call)
         .thenCombine(
             new Flows(services, call.user(), call.statsMs()).ofQueue(queue),
-            (shown, uses) -> shown.toBuilder().setUses(FlowMessages.of(uses)).build());
+            (shown, uses) -> shown.toBuilder().setUses(uses).build());
   }
 
-  private CompletableFuture<GetQueueResponse> show(QueueDefinition queue, Replies.Call call) {
+  private CompletableFuture<GetQueueResponse> show(QueueDefinition queue, Call call) {
     CompletableFuture<Queue> figures = statsOf(queue, call).thenApply(this::toMessage);
     Group group = queue.ref().replicated() ? services.groups().local(queue.ref().shard()) : null;
     CompletableFuture<Shard> shard =
@@ -351,11 +315,7 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
             shown.setLeader(view.getLeader());
           }
           for (UnusedSetting unused : new UnusedSettings(broker.catalog()).of(queue)) {
-            shown
-                .addSettingsWithoutEffectBuilder()
-                .setKey(unused.key())
-                .setPolicy(Objects.requireNonNullElse(unused.policy(), ""))
-                .setReason(unused.reason());
+            Protos.fill(unused, shown.addSettingsWithoutEffectBuilder());
           }
           return GetQueueResponse.newBuilder()
               .setQueue(shown)
@@ -394,7 +354,7 @@ final class QueueServiceImpl extends QueueServiceGrpc.QueueServiceImplBase {
       result.setLeader(figures.leader());
     }
     if (figures.stream() != null) {
-      result.setStream(StreamServiceImpl.toMessage(figures.stream()));
+      Protos.fill(figures.stream(), result.getStreamBuilder());
     }
     QueueStats counts = figures.stats();
     if (counts != null) {

@@ -53,6 +53,11 @@ record Call(
     return path.getOrDefault(name, "");
   }
 
+  /** A parameter of the query; empty without it. */
+  String query(String name) {
+    return query.getOrDefault(name, "");
+  }
+
   String vhost() {
     return path("vhost");
   }
@@ -77,15 +82,14 @@ record Call(
   }
 
   boolean flag(String name) {
-    return query.getOrDefault(name, "").equals("true");
+    return query(name).equals("true");
   }
 
   /** Whether the reply needs figures whose names begin so. They cost requests to other nodes. */
   boolean wants(String prefix) {
-    String columns = query.getOrDefault("columns", "");
+    String columns = query("columns");
     return !flag("disable_stats")
-        && (columns.isEmpty()
-            || ("," + columns + "," + query.getOrDefault("sort", "")).contains("," + prefix));
+        && (columns.isEmpty() || ("," + columns + "," + query("sort")).contains("," + prefix));
   }
 
   /** The body. As RabbitMQ does, {@code null} and {@code undefined} count as no fields. */

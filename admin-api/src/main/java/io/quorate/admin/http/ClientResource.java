@@ -79,7 +79,7 @@ record ClientResource(Services services) implements Routes.Resource {
   }
 
   private CompletableFuture<List<ConnectionView>> connections(Call call) {
-    String text = call.query().getOrDefault("filter", "").strip().toLowerCase(Locale.ROOT);
+    String text = call.query("filter").strip().toLowerCase(Locale.ROOT);
     return services
         .clients()
         .connections(call.user(), one -> isMeant(call, one) && has(one, text), call.statsMs());

@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -48,12 +47,10 @@ record DefinitionsResource(Services services) implements Routes.Resource {
 
   record ImportReportView(
       boolean applied,
-      Map<String, Counts> counts,
+      Map<String, ImportReport.Counts> counts,
       List<String> changed,
       List<String> refused,
       List<String> warnings) {}
-
-  record Counts(int created, int changed, int unchanged) {}
 
   /** Older scripts use it, and RabbitMQ still serves it. */
   private static final String FORMER_PATH = "/all-configuration";
@@ -107,7 +104,7 @@ record DefinitionsResource(Services services) implements Routes.Resource {
               } catch (IOException e) {
                 throw new UncheckedIOException(e); // memory is always writable
               }
-              String name = call.query().getOrDefault("download", "");
+              String name = call.query("download");
               return new Reply(
                   200,
                   file.toString(),
@@ -135,13 +132,9 @@ record DefinitionsResource(Services services) implements Routes.Resource {
   }
 
   static ImportReportView describe(ImportReport report) {
-    Map<String, Counts> counts = new LinkedHashMap<>();
-    report
-        .counts()
-        .forEach(
-            (kind, n) -> counts.put(kind, new Counts(n.created(), n.changed(), n.unchanged())));
+
     return new ImportReportView(
-        report.isApplied(), counts, report.changed(), report.refused(), report.warnings());
+        report.isApplied(), report.counts(), report.changed(), report.refused(), report.warnings());
   }
 
   private static Reply applied(ImportReport report) {

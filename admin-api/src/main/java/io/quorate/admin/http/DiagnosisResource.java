@@ -8,6 +8,8 @@ import io.quorate.admin.service.map.Cartographer;
 import io.quorate.admin.service.map.FlowMap;
 import io.quorate.admin.service.stories.MessageSearch;
 import io.quorate.admin.service.stories.Story.Stories;
+import io.quorate.admin.v1.ListFindingsResponse;
+import io.quorate.admin.v1.ListFlowsResponse;
 import io.quorate.raftqueue.api.records.RecordSearch.Field;
 import java.util.EnumMap;
 import java.util.Map;
@@ -23,6 +25,8 @@ record DiagnosisResource(Services services) implements Routes.Resource {
           "routing-key", Field.ROUTING_KEY,
           "queue", Field.QUEUE);
 
+  private static final String[] FLOW_FIELDS = {"flows", "has_more", "unroutable", "silent_nodes"};
+
   @Override
   public void addTo(Routes routes) {
     routes
@@ -35,16 +39,18 @@ record DiagnosisResource(Services services) implements Routes.Resource {
             "/quorate/v1/queues/:vhost/:queue/flows",
             Operation.LIST_FLOWS,
             "who fills a queue, and who consumes from it")
+        .publishedAs("Uses", FLOW_FIELDS)
         .oneLater(
-            Flows.Uses.class,
+            ListFlowsResponse.class,
             call -> QueueResource.find(call, call.path("queue")).thenCompose(flows(call)::ofQueue));
     routes
         .get(
             "/quorate/v1/exchanges/:vhost/:exchange/flows",
             Operation.LIST_FLOWS,
             "who publishes to an exchange, where that goes, and its unroutable keys")
+        .publishedAs("Uses", FLOW_FIELDS)
         .oneLater(
-            Flows.Uses.class,
+            ListFlowsResponse.class,
             call ->
                 ExchangeResource.find(call)
                     .thenCompose(found -> flows(call).ofExchange(found.vhost(), found.name())));
@@ -53,7 +59,9 @@ record DiagnosisResource(Services services) implements Routes.Resource {
             "/quorate/v1/connections/:connection/flows",
             Operation.LIST_FLOWS,
             "what a connection publishes and consumes")
-        .oneLater(Flows.Uses.class, call -> flows(call).ofConnection(call.path("connection")));
+        .publishedAs("Uses", FLOW_FIELDS)
+        .oneLater(
+            ListFlowsResponse.class, call -> flows(call).ofConnection(call.path("connection")));
     routes
         .get(
             "/quorate/v1/vhosts/:vhost/map",
@@ -70,8 +78,9 @@ record DiagnosisResource(Services services) implements Routes.Resource {
             "/quorate/v1/findings",
             Operation.LIST_FINDINGS,
             "where the cluster departs from the production checklist")
+        .publishedAs("Examination")
         .oneLater(
-            Doctor.Examination.class,
+            ListFindingsResponse.class,
             call -> new Doctor(services, call.user(), call.statsMs()).examine());
   }
 
@@ -92,7 +101,7 @@ record DiagnosisResource(Services services) implements Routes.Resource {
         .find(
             new MessageSearch.Query(
                 texts,
-                call.query().getOrDefault("vhost", ""),
+                call.query("vhost"),
                 call.wholeNumber("since-ms", 0),
                 call.wholeNumber("until-ms", 0),
                 call.wholeNumber("limit", 0)));

@@ -38,11 +38,11 @@ record Endpoint(
    *
    * @param name in openapi.json; empty for a reply without a body
    * @param isList whether the reply is an array of such objects
-   * @param type the record that is sent; null for a file, which has {@code fields} instead
-   * @param fields as in {@code body}
+   * @param type the message or the record that is sent; null for a file
+   * @param fields those of a file, as in {@code body}; else the names of those that are sent, or
+   *     none for all
    */
-  record Schema(
-      String name, boolean isList, @Nullable Class<? extends Record> type, List<String> fields) {
+  record Schema(String name, boolean isList, @Nullable Class<?> type, List<String> fields) {
 
     static final Schema NONE = new Schema("", false, null, List.of());
 
@@ -50,7 +50,7 @@ record Endpoint(
     static final Schema TEXT = new Schema("Text", false, null, List.of());
 
     /** The record {@code QueueView} is the schema {@code Queue}. */
-    static Schema of(Class<? extends Record> type) {
+    static Schema of(Class<?> type) {
       return new Schema(type.getSimpleName().replace("View", ""), false, type, List.of());
     }
 

@@ -5,9 +5,9 @@ import io.quorate.admin.service.Services;
 import io.quorate.admin.service.Traffic;
 import io.quorate.admin.service.Traffic.Count;
 import io.quorate.admin.service.flows.Flows;
-import io.quorate.admin.service.flows.Flows.FlowClient;
-import io.quorate.admin.service.flows.Flows.FlowRow;
-import io.quorate.admin.service.flows.Flows.Uses;
+import io.quorate.admin.v1.FlowClient;
+import io.quorate.admin.v1.ListFlowsResponse;
+import io.quorate.admin.v1.ListFlowsResponse.Flow;
 import io.quorate.raftqueue.api.stats.MessageEvent;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param isWanted false leaves the fields out
  */
-record FlowFields(Services services, String vhost, List<FlowRow> flows, boolean isWanted) {
+record FlowFields(Services services, String vhost, List<Flow> flows, boolean isWanted) {
 
   /** An element of such a field. It has one of the last three. */
   record FlowStats(
@@ -40,10 +40,13 @@ record FlowFields(Services services, String vhost, List<FlowRow> flows, boolean 
    * @param fields the names of those that the reply has
    */
   static CompletableFuture<FlowFields> of(
-      Call call, String vhost, Function<Flows, CompletableFuture<Uses>> ask, String... fields) {
+      Call call,
+      String vhost,
+      Function<Flows, CompletableFuture<ListFlowsResponse>> ask,
+      String... fields) {
     return Stream.of(fields).anyMatch(call::wants)
         ? ask.apply(new Flows(call.services(), call.user(), call.statsMs()))
-            .thenApply(uses -> new FlowFields(call.services(), vhost, uses.flows(), true))
+            .thenApply(uses -> new FlowFields(call.services(), vhost, uses.getFlowsList(), true))
         : CompletableFuture.completedFuture(
             new FlowFields(call.services(), vhost, List.of(), false));
   }
@@ -78,35 +81,38 @@ record FlowFields(Services services, String vhost, List<FlowRow> flows, boolean 
     return sum(delivered(), this::channelOf);
   }
 
-  private Stream<FlowRow> routed() {
-    return flows.stream().filter(flow -> flow.exchange() != null && flow.queue() != null);
+  private Stream<Flow> routed() {
+    return flows.stream().filter(flow -> flow.hasExchange() && flow.hasQueue());
   }
 
-  private Stream<FlowRow> published() {
-    return flows.stream().filter(flow -> flow.queue() == null);
+  private Stream<Flow> published() {
+    return flows.stream().filter(flow -> !flow.hasQueue());
   }
 
-  private Stream<FlowRow> delivered() {
-    return flows.stream().filter(flow -> flow.exchange() == null);
+  private Stream<Flow> delivered() {
+    return flows.stream().filter(flow -> !flow.hasExchange());
   }
 
-  private FlowStats exchangeOf(FlowRow flow) {
-    return new FlowStats(Map.of(), new FlowEnd(String.valueOf(flow.exchange()), vhost), null, null);
+  private FlowStats exchangeOf(Flow flow) {
+    return new FlowStats(Map.of(), new FlowEnd(flow.getExchange(), vhost), null, null);
   }
 
-  private FlowStats queueOf(FlowRow flow) {
-    return new FlowStats(Map.of(), null, new FlowEnd(String.valueOf(flow.queue()), vhost), null);
+  private FlowStats queueOf(Flow flow) {
+    return new FlowStats(Map.of(), null, new FlowEnd(flow.getQueue(), vhost), null);
   }
 
   /** Null for a client without a channel, which RabbitMQ's tools do not expect. */
-  private @Nullable FlowStats channelOf(FlowRow flow) {
-    FlowClient client = flow.client();
-    if (client == null || client.connection().isEmpty()) {
+  private @Nullable FlowStats channelOf(Flow flow) {
+    FlowClient client = flow.getClient();
+    if (client.getConnection().isEmpty()) {
       return null;
     }
     ChannelDetails channel =
         ChannelDetails.of(
-            services.name(client.node()), client.connection(), client.channel(), client.user());
+            services.name(client.getNode()),
+            client.getConnection(),
+            client.getChannel(),
+            client.getUser());
     return new FlowStats(Map.of(), null, null, channel);
   }
 
@@ -114,7 +120,7 @@ record FlowFields(Services services, String vhost, List<FlowRow> flows, boolean 
    * @param end makes the element of a flow, without its figures
    */
   private @Nullable List<FlowStats> sum(
-      Stream<FlowRow> flows, Function<FlowRow, @Nullable FlowStats> end) {
+      Stream<Flow> flows, Function<Flow, @Nullable FlowStats> end) {
     if (!isWanted) {
       return null;
     }
@@ -122,11 +128,10 @@ record FlowFields(Services services, String vhost, List<FlowRow> flows, boolean 
     flows.forEach(
         flow -> {
           FlowStats key = end.apply(flow);
-          String event =
-              flow.exchange() == null ? Traffic.DELIVER_GET : MessageEvent.PUBLISH.label();
+          String event = flow.hasExchange() ? MessageEvent.PUBLISH.label() : Traffic.DELIVER_GET;
           if (key != null) {
             sums.computeIfAbsent(key, any -> new LinkedHashMap<>())
-                .merge(event, new Count(flow.messages(), flow.perSecond()), Count::plus);
+                .merge(event, new Count(flow.getMessages(), flow.getPerSecond()), Count::plus);
           }
         });
     return sums.entrySet().stream()

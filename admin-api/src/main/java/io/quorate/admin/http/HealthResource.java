@@ -223,7 +223,7 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
   }
 
   private static CompletableFuture<Reply> failed(String reason, @Nullable Object... details) {
-    JsonObject body = Json.ofRecord(new FailedCheckView("failed", reason));
+    JsonObject body = Json.fieldsOf(new FailedCheckView("failed", reason));
     Json.object(details).asMap().forEach(body::add);
     return CompletableFuture.completedFuture(new Reply(503, body.toString(), Map.of()));
   }

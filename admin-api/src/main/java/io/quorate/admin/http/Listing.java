@@ -72,10 +72,10 @@ record Listing<T>(
       int pageCount,
       List<JsonObject> items) {}
 
-  private record Row(Record view, String vhost, String name) {}
+  private record Row(Object view, String vhost, String name) {}
 
   /** A list of views, which stay in memory until its last part is sent. */
-  static CompletableFuture<Reply> of(Call call, List<? extends Record> views) {
+  static CompletableFuture<Reply> of(Call call, List<?> views) {
     List<Row> rows =
         views.stream()
             .map(view -> new Row(view, Json.text(view, "vhost"), Json.text(view, "name")))
@@ -89,7 +89,7 @@ record Listing<T>(
             part ->
                 CompletableFuture.completedFuture(
                     part.stream()
-                        .<@Nullable JsonObject>map(row -> Json.ofRecord(row.view()))
+                        .<@Nullable JsonObject>map(row -> Json.fieldsOf(row.view()))
                         .toList()),
             null)
         .reply()
@@ -97,11 +97,11 @@ record Listing<T>(
   }
 
   /** By a sample. A view takes up to twice as much heap as its JSON has characters. */
-  private static long estimateBytes(List<? extends Record> views) {
+  private static long estimateBytes(List<?> views) {
     int step = 1 + views.size() / SAMPLE;
     long characters = 0;
     for (int i = 0; i < views.size(); i += step) {
-      characters += Json.ofRecord(views.get(i)).toString().length();
+      characters += Json.fieldsOf(views.get(i)).toString().length();
     }
     return 2 * characters * step;
   }
@@ -148,7 +148,7 @@ record Listing<T>(
   }
 
   private Predicate<T> filter() {
-    String text = call.query().getOrDefault("name", "");
+    String text = call.query("name");
     if (text.isEmpty()) {
       return item -> true;
     }
@@ -177,7 +177,7 @@ record Listing<T>(
 
   /** A range of the items in the order that the caller asks for. */
   private CompletableFuture<List<T>> sorted(List<T> chosen, int from, int to) {
-    String path = call.query().getOrDefault("sort", "");
+    String path = call.query("sort");
     boolean isReversed = call.flag("sort_reverse");
     if (path.isEmpty() || path.equals("name")) {
       Comparator<T> wanted = path.isEmpty() ? order : Comparator.comparing(name);
@@ -318,30 +318,10 @@ record Listing<T>(
   }
 
   private List<JsonObject> withColumns(List<@Nullable JsonObject> described) {
-    String columns = call.query().getOrDefault("columns", "");
+    String columns = call.query("columns");
     return described.stream()
         .flatMap(Stream::ofNullable)
-        .map(item -> columns.isEmpty() ? item : withColumns(item, columns.split(",")))
+        .map(item -> columns.isEmpty() ? item : Json.select(item, columns.split(",")))
         .toList();
-  }
-
-  static JsonObject withColumns(JsonObject item, String[] columns) {
-    JsonObject shown = new JsonObject();
-    for (String column : columns) {
-      JsonElement value = Json.at(item, column);
-      if (value == null) {
-        continue;
-      }
-      JsonObject parent = shown;
-      String[] names = column.split("\\.", -1);
-      for (int i = 0; i < names.length - 1; i++) {
-        if (!(parent.get(names[i]) instanceof JsonObject)) {
-          parent.add(names[i], new JsonObject());
-        }
-        parent = parent.getAsJsonObject(names[i]);
-      }
-      parent.add(names[names.length - 1], value);
-    }
-    return shown;
   }
 }

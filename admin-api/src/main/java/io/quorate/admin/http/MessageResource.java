@@ -148,7 +148,7 @@ record MessageResource(Services services) implements Routes.Resource {
             (int) Math.max(1, Math.min(MAX_PAGE, call.wholeNumber("count", 100))),
             (int) Math.min(Integer.MAX_VALUE, call.wholeNumber("body_bytes", BODY_BYTES)));
     return services.stream(call.user(), call.vhost(), call.path("queue"))
-        .peek(call.query().getOrDefault("from", ""), options)
+        .peek(call.query("from"), options)
         .thenApply(
             page ->
                 new MessagesView(

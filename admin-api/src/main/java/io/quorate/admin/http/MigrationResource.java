@@ -3,8 +3,8 @@ package io.quorate.admin.http;
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.http.DefinitionsResource.ImportReportView;
 import io.quorate.admin.service.MigrationControl;
-import io.quorate.admin.service.MigrationView;
 import io.quorate.admin.service.Operation;
+import io.quorate.admin.v1.Migration;
 import io.quorate.raftqueue.api.admin.Migrations;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +24,7 @@ record MigrationResource(MigrationControl control) implements Routes.Resource {
   public void addTo(Routes routes) {
     routes
         .get("/migration", Operation.GET_MIGRATION, "the progress of the move from RabbitMQ")
-        .oneLater(MigrationView.class, call -> control.status(call.statsMs()));
+        .oneLater(Migration.class, call -> control.status(call.statsMs()));
     routes
         .put("/migration", Operation.START_MIGRATION, "starts the move from RabbitMQ, or plans it")
         .body(
@@ -43,11 +43,11 @@ record MigrationResource(MigrationControl control) implements Routes.Resource {
             Operation.END_MIGRATION,
             "pulls the rest of the messages from RabbitMQ")
         .body("force boolean?", "now boolean?")
-        .oneLater(MigrationView.class, call -> end(call, false));
+        .oneLater(Migration.class, call -> end(call, false));
     routes
         .post("/migration/abort", Operation.END_MIGRATION, "pushes all messages back to RabbitMQ")
         .body("force boolean?", "now boolean?")
-        .oneLater(MigrationView.class, call -> end(call, true));
+        .oneLater(Migration.class, call -> end(call, true));
   }
 
   private CompletableFuture<MigrationStartView> start(Call call) {
@@ -86,7 +86,7 @@ record MigrationResource(MigrationControl control) implements Routes.Resource {
     return text.isBlank() ? List.of() : List.of(text.strip().split("\\s+"));
   }
 
-  private CompletableFuture<MigrationView> end(Call call, boolean isAbort) {
+  private CompletableFuture<Migration> end(Call call, boolean isAbort) {
     JsonItem body = call.body();
     return control.end(isAbort, body.flag("force", false), body.flag("now", false), call.statsMs());
   }

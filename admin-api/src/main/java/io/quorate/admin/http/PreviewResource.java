@@ -44,7 +44,7 @@ final class PreviewResource implements Routes.Resource {
 
   private static CompletableFuture<RouteView> route(Call call) {
     String exchange = call.exchange("exchange");
-    String key = call.query().getOrDefault("routing_key", "");
+    String key = call.query("routing_key");
     Map<String, Object> headers = headers(call);
     RoutedMessage message = () -> headers;
     return call.find(
@@ -61,7 +61,7 @@ final class PreviewResource implements Routes.Resource {
   }
 
   private static Map<String, Object> headers(Call call) {
-    String text = call.query().getOrDefault("headers", "");
+    String text = call.query("headers");
     try {
       return text.isBlank() ? Map.of() : JsonItem.of(JsonParser.parseString(text)).table();
     } catch (JsonParseException e) {
@@ -70,7 +70,7 @@ final class PreviewResource implements Routes.Resource {
   }
 
   private static MatchesView matches(Call call) {
-    String pattern = call.query().getOrDefault("pattern", "");
+    String pattern = call.query("pattern");
     String problem = NamePattern.problem(pattern);
     problem = problem == null ? PolicyPatternCost.problem(pattern) : problem;
     if (problem != null) {

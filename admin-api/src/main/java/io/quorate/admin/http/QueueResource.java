@@ -156,8 +156,7 @@ record QueueResource(Services services, History history, BulkyCalls lists)
 
   private CompletableFuture<Reply> list(Call call) {
     QueueFilter filter =
-        QueueFilter.parse(
-            call.query().getOrDefault("filter", ""), call.catalog(), services.problems());
+        QueueFilter.parse(call.query("filter"), call.catalog(), services.problems());
     List<QueueDefinition> queues =
         services.queuesVisibleTo(call.user()).stream()
             .filter(queue -> call.matches("vhost", queue.vhost()) && filter.isInScope(queue))
@@ -173,7 +172,7 @@ record QueueResource(Services services, History history, BulkyCalls lists)
                         queues.size(),
                         ORDER,
                         QueueDefinition::name,
-                        part -> describe(call, part, one -> Json.ofRecord(views.describe(one))),
+                        part -> describe(call, part, one -> Json.fieldsOf(views.describe(one))),
                         keys(call))
                     .reply());
   }
@@ -181,7 +180,7 @@ record QueueResource(Services services, History history, BulkyCalls lists)
   /** Null if the queues are not sorted by a figure. */
   private @Nullable Function<List<QueueDefinition>, CompletableFuture<List<@Nullable JsonElement>>>
       keys(Call call) {
-    ToDoubleFunction<QueueStats> figure = FIGURES.get(call.query().getOrDefault("sort", ""));
+    ToDoubleFunction<QueueStats> figure = FIGURES.get(call.query("sort"));
     if (figure == null) {
       return null;
     }

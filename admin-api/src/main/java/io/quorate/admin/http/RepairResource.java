@@ -3,28 +3,14 @@ package io.quorate.admin.http;
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.QueueRepairs;
+import io.quorate.admin.service.QueueRepairs.RepairView;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.message.Repair;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /** Pauses queues, by LavinMQ's routes, and deletes, moves or retries their messages. */
 record RepairResource(Services services) implements Routes.Resource {
-
-  /**
-   * @param nextPosition null if the repair is complete
-   */
-  record RepairView(
-      long messages,
-      Map<String, Long> targets,
-      List<SkippedView> skipped,
-      long skippedTotal,
-      @Nullable Long nextPosition,
-      long lastPosition) {}
-
-  record SkippedView(long position, String reason, String text) {}
 
   @Override
   public void addTo(Routes routes) {
@@ -66,19 +52,7 @@ record RepairResource(Services services) implements Routes.Resource {
             body.longInteger("from_position", 0),
             body.longInteger("last_position", 0),
             body.flag("plan", false));
-    return repairs(call)
-        .repair(repair, call.isAwaited())
-        .thenApply(
-            result ->
-                new RepairView(
-                    result.messages(),
-                    result.targets(),
-                    result.skipped().stream()
-                        .map(one -> new SkippedView(one.position(), one.reason(), one.text()))
-                        .toList(),
-                    result.skippedTotal(),
-                    result.next() == 0 ? null : result.next(),
-                    result.last()));
+    return repairs(call).repair(repair, call.isAwaited());
   }
 
   private static List<Long> positions(JsonItem body) {

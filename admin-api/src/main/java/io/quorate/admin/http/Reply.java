@@ -42,11 +42,11 @@ record Reply(
 
   /** An object with the fields that the caller wants. */
   Reply reducedTo(Call call) {
-    String columns = call.query().getOrDefault("columns", "");
+    String columns = call.query("columns");
     return !columns.isEmpty()
             && body != null
             && JsonParser.parseString(body) instanceof JsonObject object
-        ? new Reply(status, Listing.withColumns(object, columns.split(",")).toString(), headers)
+        ? new Reply(status, Json.select(object, columns.split(",")).toString(), headers)
         : this;
   }
 

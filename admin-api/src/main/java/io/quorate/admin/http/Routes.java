@@ -2,9 +2,11 @@ package io.quorate.admin.http;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.google.gson.JsonObject;
 import io.quorate.admin.http.Endpoint.Action;
 import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.BulkyCalls;
+import io.quorate.admin.service.Json;
 import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.MigrationControl;
 import io.quorate.admin.service.Operation;
@@ -107,6 +109,8 @@ final class Routes {
     private final String summary;
     private final List<String> query = new ArrayList<>();
     private final List<String> body = new ArrayList<>();
+    private @Nullable String schemaName;
+    private List<String> shown = List.of();
 
     private Route(HttpMethod method, String path, Operation operation, String summary) {
       this.method = method;
@@ -125,13 +129,30 @@ final class Routes {
       return this;
     }
 
-    /** Replies with an object. */
-    <T extends Record> void one(Class<T> type, Function<Call, T> action) {
+    /**
+     * Keeps the schema under which a message was published before the route replied with it.
+     *
+     * @param fields the only ones that the reply has, in their order; none for all
+     */
+    Route publishedAs(String name, String... fields) {
+      schemaName = name;
+      shown = List.of(fields);
+      return this;
+    }
+
+    /** Replies with an object. Its type is a protobuf message or a record, and is its schema. */
+    <T> void one(Class<T> type, Function<Call, T> action) {
       oneLater(type, call -> completedFuture(action.apply(call)));
     }
 
-    <T extends Record> void oneLater(Class<T> type, Function<Call, CompletableFuture<T>> action) {
-      object(Schema.of(type), call -> action.apply(call).thenApply(Reply::ok));
+    <T> void oneLater(Class<T> type, Function<Call, CompletableFuture<T>> action) {
+      object(
+          schemaName == null ? Schema.of(type) : new Schema(schemaName, false, type, shown),
+          call -> action.apply(call).thenApply(Json::fieldsOf).thenApply(this::showing));
+    }
+
+    private Reply showing(JsonObject result) {
+      return Reply.ok(shown.isEmpty() ? result : Json.select(result, shown.toArray(String[]::new)));
     }
 
     /** The caller of a GET can choose the fields of the object. */
@@ -143,17 +164,16 @@ final class Routes {
     }
 
     /** Replies with a list, which the caller can filter, sort and get in pages. */
-    <T extends Record> void list(Class<T> type, Function<Call, List<T>> action) {
+    <T> void list(Class<T> type, Function<Call, List<T>> action) {
       listLater(type, call -> completedFuture(action.apply(call)));
     }
 
-    <T extends Record> void listLater(
-        Class<T> type, Function<Call, CompletableFuture<List<T>>> action) {
+    <T> void listLater(Class<T> type, Function<Call, CompletableFuture<List<T>>> action) {
       listing(type, call -> action.apply(call).thenCompose(items -> Listing.of(call, items)));
     }
 
     /** For an action that makes its own {@link Listing}. */
-    void listing(Class<? extends Record> type, Action action) {
+    void listing(Class<?> type, Action action) {
       query.addAll(Listing.PARAMETERS);
       reply(Map.of(200, Schema.of(type).list()), action);
     }

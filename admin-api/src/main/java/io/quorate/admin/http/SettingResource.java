@@ -3,22 +3,20 @@ package io.quorate.admin.http;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.settings.ClusterConfiguration;
-import io.quorate.admin.service.settings.ClusterConfiguration.SettingChange;
-import io.quorate.admin.service.settings.ClusterConfiguration.SettingsView;
-import java.util.List;
+import io.quorate.admin.v1.ChangeSettingsResponse;
+import io.quorate.admin.v1.ListSettingsResponse;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** The settings of the nodes. */
 record SettingResource(Services services) implements Routes.Resource {
 
-  record SettingChangesView(List<SettingChange> nodes) {}
-
   @Override
   public void addTo(Routes routes) {
     routes
         .get("/quorate/v1/settings", Operation.LIST_SETTINGS, "the settings in force on each node")
-        .oneLater(SettingsView.class, call -> nodes(call).list());
+        .publishedAs("Settings")
+        .oneLater(ListSettingsResponse.class, call -> nodes(call).list());
     routes
         .put(
             "/quorate/v1/settings/:name",
@@ -26,26 +24,25 @@ record SettingResource(Services services) implements Routes.Resource {
             "changes a live setting on one node or on all, until their restart")
         .query("node integer")
         .body("value string")
-        .oneLater(SettingChangesView.class, this::set);
+        .publishedAs("SettingChanges")
+        .oneLater(ChangeSettingsResponse.class, this::set);
     routes
         .post(
             "/quorate/v1/settings/reload",
             Operation.RELOAD_SETTINGS,
             "lets one node or all read their configuration again")
         .query("node integer")
+        .publishedAs("SettingChanges")
         .oneLater(
-            SettingChangesView.class,
-            call -> nodes(call).reload(call.user(), node(call)).thenApply(SettingChangesView::new));
+            ChangeSettingsResponse.class, call -> nodes(call).reload(call.user(), node(call)));
   }
 
   private ClusterConfiguration nodes(Call call) {
     return new ClusterConfiguration(services, call.statsMs());
   }
 
-  private CompletableFuture<SettingChangesView> set(Call call) {
-    return nodes(call)
-        .set(call.user(), call.path("name"), call.body().text("value"), node(call))
-        .thenApply(SettingChangesView::new);
+  private CompletableFuture<ChangeSettingsResponse> set(Call call) {
+    return nodes(call).set(call.user(), call.path("name"), call.body().text("value"), node(call));
   }
 
   private static @Nullable Integer node(Call call) {

@@ -11,8 +11,9 @@ import io.quorate.admin.service.StreamClients.ConnectionDetails;
 import io.quorate.admin.service.StreamClients.StreamConsumerView;
 import io.quorate.admin.service.StreamClients.StreamPublisherView;
 import io.quorate.admin.service.StreamOperations;
-import io.quorate.admin.service.StreamOperations.NamedConsumer;
 import io.quorate.admin.service.SuperStreamChanges;
+import io.quorate.admin.v1.ListOffsetsResponse;
+import io.quorate.admin.v1.NamedConsumer;
 import io.quorate.raftqueue.api.stream.StreamTracking;
 import java.math.BigInteger;
 import java.util.List;
@@ -46,7 +47,9 @@ record StreamResource(Services services) implements Routes.Resource {
             Operation.LIST_OFFSETS,
             "stored offsets and ids of publishers")
         .query("type string")
-        .oneLater(TrackingView.class, call -> tracking(call).thenApply(one -> describe(call, one)));
+        .oneLater(
+            TrackingView.class,
+            call -> stream(call).tracking().thenApply(one -> describe(call, one)));
     routes
         .get(
             "/quorate/v1/streams/:vhost/:queue/consumers",
@@ -54,8 +57,7 @@ record StreamResource(Services services) implements Routes.Resource {
             "the named consumers of a stream, with their lag")
         .listLater(
             NamedConsumer.class,
-            call ->
-                tracking(call).thenApplyAsync(StreamOperations::consumersOf, services.executor()));
+            call -> stream(call).offsets().thenApply(ListOffsetsResponse::getConsumersList));
   }
 
   private void addClients(Routes routes) {
@@ -149,12 +151,12 @@ record StreamResource(Services services) implements Routes.Resource {
 
   // ---- streams
 
-  private CompletableFuture<StreamTracking> tracking(Call call) {
-    return services.stream(call.user(), call.vhost(), call.path("queue")).tracking();
+  private StreamOperations stream(Call call) {
+    return services.stream(call.user(), call.vhost(), call.path("queue"));
   }
 
   private static TrackingView describe(Call call, StreamTracking tracking) {
-    String type = call.query().getOrDefault("type", "");
+    String type = call.query("type");
     Map<String, Object> writers = new TreeMap<>();
     tracking
         .lastIds()

@@ -12,6 +12,9 @@ import com.google.gson.ToNumberPolicy;
 import com.google.gson.annotations.SerializedName;
 import com.google.gson.reflect.TypeToken;
 import com.google.gson.stream.JsonReader;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.quorate.admin.MessageJson;
 import java.io.IOException;
 import java.io.Reader;
 import java.lang.annotation.ElementType;
@@ -32,18 +35,27 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes JSON of Java values, AMQP tables included. A record of this module becomes an object with
- * the names of its components in snake case. A component that is null is left out, since some
- * clients fail on {@code null}.
+ * the names of its components in snake case, and a protobuf message one with those of its fields.
+ * What is null or not set is left out, since some clients fail on {@code null}.
  */
 public final class Json {
 
-  /** Marks a component that is a record, whose fields take the place of the component. */
+  /**
+   * Marks a component that is a record or a message, whose fields take the place of the component.
+   */
   @Retention(RetentionPolicy.RUNTIME)
   @Target(ElementType.RECORD_COMPONENT)
   public @interface Inline {}
 
-  private record Field(String name, Method accessor, boolean isInline) {
-    @Nullable Object valueIn(Record record) {
+  /** Marks a list of records or messages, of which the HTTP API shows only these fields. */
+  @Retention(RetentionPolicy.RUNTIME)
+  @Target(ElementType.RECORD_COMPONENT)
+  public @interface Only {
+    String[] value();
+  }
+
+  private record Field(String name, Method accessor, boolean isInline, @Nullable Only only) {
+    @Nullable Object valueIn(Object record) {
       try {
         return accessor.invoke(record);
       } catch (ReflectiveOperationException e) {
@@ -96,8 +108,8 @@ public final class Json {
   public static JsonElement of(@Nullable Object value) {
     if (value instanceof JsonElement json) {
       return json;
-    } else if (value instanceof Record record && isOwn(record)) {
-      return ofRecord(record);
+    } else if (value instanceof Message || (value instanceof Record record && isOwn(record))) {
+      return fieldsOf(value);
     } else if (value instanceof Map<?, ?> map) {
       JsonObject object = new JsonObject();
       map.forEach((key, field) -> object.add(String.valueOf(key), of(field)));
@@ -130,12 +142,21 @@ public final class Json {
         || type.startsWith("io.quorate.raftqueue.api.stats.");
   }
 
-  public static JsonObject ofRecord(Record record) {
+  /** The object for a record or a protobuf message. */
+  public static JsonObject fieldsOf(Object result) {
+    if (result instanceof Message message) {
+      return MessageJson.WITHOUT_UNSET.toJson(message);
+    }
     JsonObject object = new JsonObject();
-    for (Field field : FIELDS.get(record.getClass())) {
-      Object value = field.valueIn(record);
-      if (field.isInline() && value instanceof Record inlined) {
-        object.asMap().putAll(ofRecord(inlined).asMap());
+    for (Field field : FIELDS.get(result.getClass())) {
+      Object value = field.valueIn(result);
+      Only only = field.only();
+      if (field.isInline() && value != null) {
+        object.asMap().putAll(fieldsOf(value).asMap());
+      } else if (only != null && value instanceof List<?> items) {
+        object.add(
+            field.name(),
+            of(items.stream().map(item -> select(fieldsOf(item), only.value())).toList()));
       } else if (value != null) {
         object.add(field.name(), of(value));
       }
@@ -143,16 +164,21 @@ public final class Json {
     return object;
   }
 
-  /** One field of {@link #ofRecord} as text, without making the others; empty if it is missing. */
-  public static String text(Record record, String name) {
-    for (Field field : FIELDS.get(record.getClass())) {
-      if (field.isInline() && field.valueIn(record) instanceof Record inlined) {
-        String text = text(inlined, name);
+  /** One field of {@link #fieldsOf} as text, without making the others; empty if it is missing. */
+  public static String text(Object result, String name) {
+    if (result instanceof Message message) {
+      FieldDescriptor field = message.getDescriptorForType().findFieldByName(name);
+      return field == null ? "" : message.getField(field).toString();
+    }
+    for (Field field : FIELDS.get(result.getClass())) {
+      if (field.isInline()) {
+        Object inlined = field.valueIn(result);
+        String text = inlined == null ? "" : text(inlined, name);
         if (!text.isEmpty()) {
           return text;
         }
       } else if (field.name().equals(name)) {
-        return Objects.toString(field.valueIn(record), "");
+        return Objects.toString(field.valueIn(result), "");
       }
     }
     return "";
@@ -161,7 +187,11 @@ public final class Json {
   private static Field field(RecordComponent component) {
     Method accessor = component.getAccessor();
     accessor.setAccessible(true);
-    return new Field(name(component), accessor, component.isAnnotationPresent(Inline.class));
+    return new Field(
+        name(component),
+        accessor,
+        component.isAnnotationPresent(Inline.class),
+        component.getAnnotation(Only.class));
   }
 
   /** The name of a component in JSON. */
@@ -184,5 +214,26 @@ public final class Json {
       value = value instanceof JsonObject parent ? parent.get(name) : null;
     }
     return value;
+  }
+
+  /** An object with only the values at these paths, in their order. */
+  public static JsonObject select(JsonObject item, String... paths) {
+    JsonObject shown = new JsonObject();
+    for (String path : paths) {
+      JsonElement value = at(item, path);
+      if (value == null) {
+        continue;
+      }
+      JsonObject parent = shown;
+      String[] names = path.split("\\.", -1);
+      for (int i = 0; i < names.length - 1; i++) {
+        if (!(parent.get(names[i]) instanceof JsonObject)) {
+          parent.add(names[i], new JsonObject());
+        }
+        parent = parent.getAsJsonObject(names[i]);
+      }
+      parent.add(names[names.length - 1], value);
+    }
+    return shown;
   }
 }

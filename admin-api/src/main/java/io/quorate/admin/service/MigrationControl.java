@@ -6,6 +6,7 @@ import com.google.gson.Gson;
 import com.google.gson.reflect.TypeToken;
 import io.quorate.admin.definitions.Definitions;
 import io.quorate.admin.definitions.ImportReport;
+import io.quorate.admin.v1.Migration;
 import io.quorate.raftqueue.api.admin.Migrations;
 import io.quorate.raftqueue.api.admin.Migrations.Force;
 import io.quorate.raftqueue.api.admin.Migrations.Phase;
@@ -68,7 +69,7 @@ public record MigrationControl(Services services) {
   }
 
   /** Begins to end the migration, and completes with its status. */
-  public CompletableFuture<MigrationView> end(
+  public CompletableFuture<Migration> end(
       boolean isAbort, boolean isForced, boolean isNow, long statsMs) {
     Force force = isNow ? Force.MESSAGES : isForced ? Force.CLIENTS : Force.NONE;
     return state()
@@ -93,13 +94,13 @@ public record MigrationControl(Services services) {
   }
 
   /** Fails with NOT_FOUND if the cluster has never had a migration. */
-  public CompletableFuture<MigrationView> status(long statsMs) {
+  public CompletableFuture<Migration> status(long statsMs) {
     return state().thenCompose(state -> status(state, statsMs));
   }
 
-  private CompletableFuture<MigrationView> status(Migrations.State state, long statsMs) {
+  private CompletableFuture<Migration> status(Migrations.State state, long statsMs) {
     if (state.phase().isOver()) {
-      return completedFuture(MigrationView.of(state, List.of(), List.of(), List.of(), 0));
+      return completedFuture(MigrationProgress.of(state, List.of(), List.of(), List.of(), 0));
     }
     List<QueueDefinition> queues =
         services.catalog().queues().stream()
@@ -114,7 +115,7 @@ public record MigrationControl(Services services) {
     return CompletableFuture.allOf(reports, bridges, figures, clients)
         .thenApplyAsync(
             all ->
-                MigrationView.of(
+                MigrationProgress.of(
                     state, reports.join(), bridges.join(), figures.join(), clients.join().size()),
             services.executor());
   }

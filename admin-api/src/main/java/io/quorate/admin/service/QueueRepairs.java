@@ -9,6 +9,8 @@ import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.api.message.Repair;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -16,6 +18,19 @@ import org.jspecify.annotations.Nullable;
 
 /** What a user does to repair one queue. Refusals are thrown at once, or fail the future. */
 public record QueueRepairs(Services services, UserDefinition user, String vhost, String name) {
+
+  /**
+   * A {@link Repair.Result} as both APIs name it.
+   *
+   * @param nextPosition null if the repair is complete
+   */
+  public record RepairView(
+      long messages,
+      Map<String, Long> targets,
+      @Json.Only({"position", "reason", "text"}) List<Repair.Skipped> skipped,
+      long skippedTotal,
+      @Nullable Long nextPosition,
+      long lastPosition) {}
 
   /** After this time a call tells where to continue, so that its caller sees progress. */
   private static final long CALL_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -46,7 +61,7 @@ public record QueueRepairs(Services services, UserDefinition user, String vhost,
    *
    * @param isAwaited whether the caller can still receive the result
    */
-  public CompletableFuture<Repair.Result> repair(Repair repair, BooleanSupplier isAwaited) {
+  public CompletableFuture<RepairView> repair(Repair repair, BooleanSupplier isAwaited) {
     services.access(user, vhost).readQueue(name);
     long endNanos = System.nanoTime() + CALL_NANOS;
     BooleanSupplier hasTime = () -> isAwaited.getAsBoolean() && System.nanoTime() - endNanos < 0;
@@ -57,11 +72,21 @@ public record QueueRepairs(Services services, UserDefinition user, String vhost,
                     .messages()
                     .repair(user, queue, repair, hasTime)
                     .whenComplete((result, failure) -> auditFailure(repair, failure)))
-        .thenApply(result -> audit(repair, result));
+        .thenApply(
+            result -> {
+              audit(repair, result);
+              return new RepairView(
+                  result.messages(),
+                  result.targets(),
+                  result.skipped(),
+                  result.skippedTotal(),
+                  result.next() == 0 ? null : result.next(),
+                  result.last());
+            });
   }
 
   /** The line of the call has only what was asked for. */
-  private Repair.Result audit(Repair repair, Repair.Result result) {
+  private void audit(Repair repair, Repair.Result result) {
     if (!repair.isPlan() && result.messages() > 0) {
       String details =
           "%s: %d messages of queue '%s' in vhost '%s'%s"
@@ -74,7 +99,6 @@ public record QueueRepairs(Services services, UserDefinition user, String vhost,
       AuditLog.write(
           "repair", Operation.REPAIR_MESSAGES.action(), "done", user.name(), "", details);
     }
-    return result;
   }
 
   /** The text of the failure tells how many messages were handled before it. */

@@ -2,6 +2,12 @@ package io.quorate.admin.service;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.quorate.admin.Protos;
+import io.quorate.admin.v1.ListOffsetsResponse;
+import io.quorate.admin.v1.NamedConsumer;
+import io.quorate.admin.v1.ReplayStreamRequest;
+import io.quorate.admin.v1.ReplayStreamResponse;
+import io.quorate.admin.v1.TrimStreamResponse;
 import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
@@ -34,22 +40,10 @@ import org.jspecify.annotations.Nullable;
 public record StreamOperations(Services services, UserDefinition user, String vhost, String name) {
 
   /**
-   * The consumers of a name.
-   *
-   * @param offset of the last message that they have processed; null if none is stored
-   * @param lag the messages after that offset
-   * @param members how many are connected as a group
-   */
-  public record NamedConsumer(
-      String name, @Nullable Long offset, @Nullable Long lag, int members) {}
-
-  /**
    * @param from the offset of the first message
    * @param before the offset after the last one
    */
-  public record Range(long from, long before) {}
-
-  public record Replay(long messages, Range rest) {}
+  private record Range(long from, long before) {}
 
   private static final StreamRead.Options ONE_BLOCK =
       new StreamRead.Options(1, StreamFilter.ALL, true);
@@ -65,20 +59,32 @@ public record StreamOperations(Services services, UserDefinition user, String vh
     return find().thenCompose(stream -> streams().tracking(stream.ref()));
   }
 
-  /** Sorted by name. */
-  public static List<NamedConsumer> consumersOf(StreamTracking tracking) {
+  /** The figures of the stream, and its named consumers, sorted by name. */
+  public CompletableFuture<ListOffsetsResponse> offsets() {
+    return tracking().thenApplyAsync(StreamOperations::offsetsOf, services.executor());
+  }
+
+  private static ListOffsetsResponse offsetsOf(StreamTracking tracking) {
     Map<String, Integer> members = new HashMap<>();
     tracking.members().forEach(member -> members.merge(member.group(), 1, Integer::sum));
     Set<String> names = new TreeSet<>(tracking.offsets().keySet());
     names.addAll(members.keySet());
-    return names.stream()
-        .map(
-            name -> {
-              Long offset = tracking.offsets().get(name);
-              Long lag = offset == null ? null : tracking.stats().lag(offset);
-              return new NamedConsumer(name, offset, lag, members.getOrDefault(name, 0));
-            })
-        .toList();
+    ListOffsetsResponse.Builder response = ListOffsetsResponse.newBuilder();
+    Protos.fill(tracking.stats(), response.getStreamBuilder());
+    for (String name : names) {
+      response.addConsumers(
+          consumer(name, tracking.offsets().get(name), tracking)
+              .setMembers(members.getOrDefault(name, 0)));
+    }
+    return response.build();
+  }
+
+  private static NamedConsumer.Builder consumer(
+      String name, @Nullable Long offset, StreamTracking tracking) {
+    NamedConsumer.Builder consumer = NamedConsumer.newBuilder().setName(name);
+    return offset == null
+        ? consumer
+        : consumer.setOffset(offset).setLag(tracking.stats().lag(offset));
   }
 
   /**
@@ -105,9 +111,7 @@ public record StreamOperations(Services services, UserDefinition user, String vh
                             offsetToStore(stream, tracking, consumer, start)
                                 .thenCompose(offset -> store(stream, consumer, offset, isPlan))
                                 .thenApply(
-                                    offset ->
-                                        new NamedConsumer(
-                                            consumer, offset, tracking.stats().lag(offset), 0))));
+                                    offset -> consumer(consumer, offset, tracking).build())));
   }
 
   private CompletableFuture<Long> offsetToStore(
@@ -143,7 +147,7 @@ public record StreamOperations(Services services, UserDefinition user, String vh
   // ---- messages
 
   /** Removes the messages before a place. That needs the right to delete the stream. */
-  public CompletableFuture<Range> trim(String before, boolean isPlan) {
+  public CompletableFuture<TrimStreamResponse> trim(String before, boolean isPlan) {
     StreamStart end = parse(before);
     return operations()
         .deletableQueue(name)
@@ -157,7 +161,13 @@ public record StreamOperations(Services services, UserDefinition user, String vh
                                 ? completedFuture(range)
                                 : streams()
                                     .trim(stream.ref(), range.before())
-                                    .thenApply(done -> range)));
+                                    .thenApply(done -> range)))
+        .thenApply(
+            range ->
+                TrimStreamResponse.newBuilder()
+                    .setMessages(range.before() - range.from())
+                    .setFirstOffset(range.before())
+                    .build());
   }
 
   /**
@@ -191,27 +201,29 @@ public record StreamOperations(Services services, UserDefinition user, String vh
   }
 
   /** Sends the first messages of a range to a queue; a plan counts all of them. */
-  public CompletableFuture<Replay> replay(
-      String from, String before, String queue, boolean isPlan) {
-    StreamStart start = parse(from);
-    StreamStart end = parse(before);
+  public CompletableFuture<ReplayStreamResponse> replay(ReplayStreamRequest request) {
+    StreamStart start = parse(request.getFrom());
+    StreamStart end = parse(request.getBefore());
     return readable()
         .thenCompose(
             stream ->
                 range(stream, start, end, false)
-                    .thenCompose(range -> replay(stream, range, queue, isPlan)));
+                    .thenCompose(
+                        range -> replay(stream, range, request.getQueue(), request.getPlan())));
   }
 
-  private CompletableFuture<Replay> replay(
+  private CompletableFuture<ReplayStreamResponse> replay(
       QueueDefinition stream, Range range, String queue, boolean isPlan) {
     return services
         .messages()
         .replay(user, stream, range.from(), isPlan ? range.from() : range.before(), queue)
         .thenApply(
             sent ->
-                new Replay(
-                    isPlan ? range.before() - range.from() : sent.messages(),
-                    new Range(sent.next(), range.before())));
+                ReplayStreamResponse.newBuilder()
+                    .setMessages(isPlan ? range.before() - range.from() : sent.messages())
+                    .setNextOffset(sent.next())
+                    .setBeforeOffset(range.before())
+                    .build());
   }
 
   /**

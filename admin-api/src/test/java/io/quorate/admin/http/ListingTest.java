@@ -75,7 +75,7 @@ class ListingTest {
     JsonObject item =
         Json.object("name", "q", "messages_details", Rate.of(1.5), "vhost", "/", "left", null);
     assertThat(item.has("left")).isFalse();
-    assertThat(Listing.withColumns(item, new String[] {"messages_details.rate", "name", "none"}))
+    assertThat(Json.select(item, "messages_details.rate", "name", "none"))
         .hasToString("{\"messages_details\":{\"rate\":1.5},\"name\":\"q\"}");
   }
 

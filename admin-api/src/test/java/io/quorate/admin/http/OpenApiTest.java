@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Internal;
+import com.google.protobuf.Message;
 import io.quorate.admin.service.Json;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Right;
@@ -199,13 +202,36 @@ class OpenApiTest {
   }
 
   private static List<String> fields(Endpoint.Schema reply) {
-    return reply.type() == null ? reply.fields() : fields(reply.type(), false);
+    if (reply.type() == null) {
+      return reply.fields();
+    }
+    List<String> all = fields(reply.type(), false);
+    return reply.fields().isEmpty()
+        ? all
+        : reply.fields().stream()
+            .map(
+                shown ->
+                    all.stream().filter(one -> name(one).equals(shown)).findFirst().orElseThrow())
+            .toList();
   }
 
-  /** The fields that {@link Json} writes for a record. */
-  private static List<String> fields(Class<?> record, boolean areOptional) {
+  /** The fields that {@link Json} writes for a record or a message. */
+  private static List<String> fields(Class<?> result, boolean areOptional) {
     List<String> fields = new ArrayList<>();
-    for (RecordComponent component : record.getRecordComponents()) {
+    if (Message.class.isAssignableFrom(result)) {
+      Message empty = Internal.getDefaultInstance(result.asSubclass(Message.class));
+      for (FieldDescriptor field : empty.getDescriptorForType().getFields()) {
+        // The keyword optional puts a field into a oneof of its own.
+        boolean isOptional = areOptional || field.getContainingOneof() != null;
+        if (field.getJavaType() == FieldDescriptor.JavaType.BYTE_STRING) {
+          fields.addAll(List.of(field.getName() + " string?", field.getName() + "_base64 string?"));
+        } else {
+          fields.add(field.getName() + " " + type(field) + (isOptional ? "?" : ""));
+        }
+      }
+      return fields;
+    }
+    for (RecordComponent component : result.getRecordComponents()) {
       boolean isOptional =
           areOptional || component.getAnnotatedType().isAnnotationPresent(Nullable.class);
       if (component.isAnnotationPresent(Json.Inline.class)) {
@@ -216,6 +242,19 @@ class OpenApiTest {
       }
     }
     return fields;
+  }
+
+  private static String type(FieldDescriptor field) {
+    if (field.isRepeated()) {
+      return field.isMapField() ? "object" : "array";
+    }
+    return switch (field.getJavaType()) {
+      case STRING, ENUM, BYTE_STRING -> "string";
+      case INT, LONG -> "integer";
+      case FLOAT, DOUBLE -> "number";
+      case BOOLEAN -> "boolean";
+      case MESSAGE -> "object";
+    };
   }
 
   private static String type(Class<?> type) {

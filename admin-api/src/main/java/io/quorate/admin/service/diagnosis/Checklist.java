@@ -2,14 +2,13 @@ package io.quorate.admin.service.diagnosis;
 
 import io.quorate.admin.service.ChannelView;
 import io.quorate.admin.service.ConsumerView;
-import io.quorate.admin.service.diagnosis.Doctor.Examination;
-import io.quorate.admin.service.diagnosis.Doctor.Finding;
-import io.quorate.admin.service.settings.ClusterConfiguration.SettingValue;
-import io.quorate.admin.service.settings.ClusterConfiguration.SettingView;
-import io.quorate.admin.service.settings.ClusterConfiguration.SettingsView;
 import io.quorate.admin.v1.GetStatusResponse;
+import io.quorate.admin.v1.ListFindingsResponse;
+import io.quorate.admin.v1.ListFindingsResponse.Finding;
+import io.quorate.admin.v1.ListSettingsResponse;
 import io.quorate.admin.v1.NamedProblem;
 import io.quorate.admin.v1.Node;
+import io.quorate.admin.v1.Setting;
 import io.quorate.raftqueue.api.admin.Severity;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
@@ -40,7 +39,7 @@ final class Checklist {
    */
   record Facts(
       GetStatusResponse status,
-      SettingsView settings,
+      ListSettingsResponse settings,
       Map<Integer, Boolean> scraped,
       List<ChannelView> unconfirmed,
       List<ConsumerView> autoAcking,
@@ -66,7 +65,7 @@ final class Checklist {
     this.facts = facts;
   }
 
-  Examination examine() {
+  ListFindingsResponse examine() {
     checkProblems();
     checkNodes();
     checkSettings();
@@ -75,9 +74,15 @@ final class Checklist {
     checkLimits();
     checkUnusedSettings();
     checkRoutine();
-    findings.sort(
-        Comparator.comparing(one -> Severity.valueOf(one.severity().toUpperCase(Locale.ROOT))));
-    return new Examination(findings, NOT_CHECKED);
+    findings.sort(Comparator.comparing(one -> severityOf(one.getSeverity())));
+    return ListFindingsResponse.newBuilder()
+        .addAllFindings(findings)
+        .addAllNotChecked(NOT_CHECKED)
+        .build();
+  }
+
+  private static Severity severityOf(String label) {
+    return Severity.valueOf(label.toUpperCase(Locale.ROOT));
   }
 
   /** One cause often shows in each shard or on each node, and has one remedy. */
@@ -93,12 +98,11 @@ final class Checklist {
           int more = problems.size() - 1;
           String rest = " (and %d more of this kind, which 'quorate cluster status' lists)";
           String remedy = "See '%s' under 'Problems of the cluster' in docs/troubleshooting.md.";
-          findings.add(
-              new Finding(
-                  kind,
-                  first.getSeverity(),
-                  first.getText() + (more > 0 ? rest.formatted(more) : ""),
-                  remedy.formatted(kind)));
+          add(
+              kind,
+              severityOf(first.getSeverity()),
+              first.getText() + (more > 0 ? rest.formatted(more) : ""),
+              remedy.formatted(kind));
         });
   }
 
@@ -133,7 +137,9 @@ final class Checklist {
 
   private void checkSettings() {
     addFor(
-        facts.settings().settings().stream().filter(SettingView::differs).map(SettingView::name),
+        facts.settings().getSettingsList().stream()
+            .filter(Setting::getDiffers)
+            .map(Setting::getName),
         "settings_differ",
         Severity.WARNING,
         "the nodes have different values for these settings",
@@ -282,11 +288,11 @@ final class Checklist {
   }
 
   private Stream<Integer> nodesWith(String setting, Predicate<String> value) {
-    return facts.settings().settings().stream()
-        .filter(one -> one.name().equals(setting))
-        .flatMap(one -> one.values().stream())
-        .filter(one -> value.test(one.value()))
-        .map(SettingValue::node);
+    return facts.settings().getSettingsList().stream()
+        .filter(one -> one.getName().equals(setting))
+        .flatMap(one -> one.getValuesList().stream())
+        .filter(one -> value.test(one.getValue()))
+        .map(Setting.Value::getNode);
   }
 
   /** Adds a finding that names its first subjects, if it has any. */
@@ -305,6 +311,12 @@ final class Checklist {
   }
 
   private void add(String check, Severity severity, String text, String remedy) {
-    findings.add(new Finding(check, severity.label(), text, remedy));
+    findings.add(
+        Finding.newBuilder()
+            .setCheck(check)
+            .setSeverity(severity.label())
+            .setText(text)
+            .setRemedy(remedy)
+            .build());
   }
 }

@@ -1,8 +1,10 @@
 package io.quorate.admin.service.diagnosis;
 
 import com.google.gson.reflect.TypeToken;
+import io.quorate.admin.Protos;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.v1.ListAuditResponse;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -16,12 +18,6 @@ public record ClusterAudit(Services services) {
   private static final int MAX_LINES = 10_000;
   private static final NodeReports.Kind<AuditFiles.Found> AUDIT =
       new NodeReports.Kind<>("audit", TypeToken.get(AuditFiles.Found.class));
-
-  /**
-   * @param lines the oldest first
-   * @param gaps a sentence for each reason why lines may be missing
-   */
-  public record Result(List<AuditLine> lines, List<String> gaps) {}
 
   /** Lets all nodes search the files of this one. */
   public void offer(AuditFiles own) {
@@ -37,7 +33,8 @@ public record ClusterAudit(Services services) {
   }
 
   /** Finds the latest lines that have a text in any field, in upper or lower case. */
-  public CompletableFuture<Result> find(String text, long sinceMs, int limit, long waitMs) {
+  public CompletableFuture<ListAuditResponse> find(
+      String text, long sinceMs, int limit, long waitMs) {
     if (limit < 1 || limit > MAX_LINES) {
       throw new RefusedException(
           RefusedException.Reason.COMMAND_INVALID,
@@ -56,7 +53,10 @@ public record ClusterAudit(Services services) {
               if (all.size() > limit) {
                 gaps.add("earlier lines match too, beyond the limit of " + limit);
               }
-              return new Result(AuditLine.latest(all.stream(), limit), gaps);
+              ListAuditResponse.Builder response = ListAuditResponse.newBuilder();
+              AuditLine.latest(all.stream(), limit)
+                  .forEach(line -> Protos.fill(line, response.addLinesBuilder()));
+              return response.addAllGaps(gaps).build();
             });
   }
 

@@ -5,11 +5,11 @@ import com.google.protobuf.ByteString;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.Secrets;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.v1.GetReportResponse;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -22,11 +22,6 @@ public record ClusterReport(Services services) {
 
   private static final NodeReports.Kind<Map<String, String>> FILES =
       new NodeReports.Kind<>("report", new TypeToken<Map<String, String>>() {});
-
-  /**
-   * @param archive in the format ZIP
-   */
-  public record Result(ByteString archive, List<Integer> silentNodes) {}
 
   /** Lets all nodes collect the files of this one, which are texts by their names. */
   public void offer(Supplier<CompletableFuture<Map<String, String>>> own) {
@@ -45,12 +40,16 @@ public record ClusterReport(Services services) {
                         services.executor()));
   }
 
-  public CompletableFuture<Result> collect(long waitMs) {
+  public CompletableFuture<GetReportResponse> collect(long waitMs) {
     return services
         .reports()
         .all(FILES, waitMs)
         .thenApplyAsync(
-            nodes -> new Result(pack(nodes), services.reports().nodesWithout(nodes)),
+            nodes ->
+                GetReportResponse.newBuilder()
+                    .setArchive(pack(nodes))
+                    .addAllSilentNodes(services.reports().nodesWithout(nodes))
+                    .build(),
             services.executor());
   }
 

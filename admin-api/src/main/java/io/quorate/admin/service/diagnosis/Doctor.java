@@ -8,8 +8,9 @@ import io.quorate.admin.service.ConsumerView;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.settings.ClusterConfiguration;
-import io.quorate.admin.service.settings.ClusterConfiguration.SettingsView;
 import io.quorate.admin.v1.GetStatusResponse;
+import io.quorate.admin.v1.ListFindingsResponse;
+import io.quorate.admin.v1.ListSettingsResponse;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.message.ConsumerOptions;
@@ -26,20 +27,6 @@ import java.util.function.BooleanSupplier;
  */
 public record Doctor(Services services, UserDefinition user, long waitMs) {
 
-  /**
-   * A way in which the cluster departs from the production checklist.
-   *
-   * @param check a name for programs, such as {@code guest_user}
-   * @param severity as for the problems of the cluster
-   */
-  public record Finding(String check, String severity, String text, String remedy) {}
-
-  /**
-   * @param findings the most severe first
-   * @param notChecked the steps of the checklist that no node can see
-   */
-  public record Examination(List<Finding> findings, List<String> notChecked) {}
-
   private static final NodeReports.Kind<Boolean> SCRAPED =
       new NodeReports.Kind<>("scraped", TypeToken.get(Boolean.class));
 
@@ -51,10 +38,11 @@ public record Doctor(Services services, UserDefinition user, long waitMs) {
     services.reports().replyTo(SCRAPED, none -> completedFuture(isScraped.getAsBoolean()));
   }
 
-  public CompletableFuture<Examination> examine() {
+  public CompletableFuture<ListFindingsResponse> examine() {
     CompletableFuture<GetStatusResponse> status =
         services.groups().all(waitMs).thenApply(services.summary()::of);
-    CompletableFuture<SettingsView> settings = new ClusterConfiguration(services, waitMs).list();
+    CompletableFuture<ListSettingsResponse> settings =
+        new ClusterConfiguration(services, waitMs).list();
     CompletableFuture<Map<Integer, Boolean>> scraped = services.reports().all(SCRAPED, waitMs);
     CompletableFuture<List<ChannelView>> unconfirmed =
         services.clients().channels(user, Doctor::publishesWithoutConfirms, waitMs);
@@ -107,8 +95,9 @@ public record Doctor(Services services, UserDefinition user, long waitMs) {
         .find("Backup", sinceMs, AUDIT_LINES, waitMs)
         .thenApply(
             found ->
-                found.lines().stream()
+                found.getLinesList().stream()
                     .anyMatch(
-                        line -> line.action().equals("Backup") && line.outcome().equals("done")));
+                        line ->
+                            line.getAction().equals("Backup") && line.getOutcome().equals("done")));
   }
 }

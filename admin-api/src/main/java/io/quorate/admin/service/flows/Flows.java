@@ -1,9 +1,13 @@
 package io.quorate.admin.service.flows;
 
 import com.google.gson.reflect.TypeToken;
+import io.quorate.admin.Protos;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.v1.FlowClient;
+import io.quorate.admin.v1.ListFlowsResponse;
+import io.quorate.admin.v1.ListFlowsResponse.UnroutableKey;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -14,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -26,39 +31,6 @@ import org.jspecify.annotations.Nullable;
  * @param waitMs for the replies of the nodes
  */
 public record Flows(Services services, UserDefinition user, long waitMs) {
-
-  /**
-   * @param connection empty for a bridge, an admin API or closed connections
-   * @param text names it in a sentence
-   */
-  public record FlowClient(String text, String user, String connection, int channel, int node) {}
-
-  /**
-   * @param client null for the sum of clients that are not named
-   * @param exchange that the messages are published to; null for deliveries
-   * @param queue that they enter or leave; null for all messages to the exchange
-   */
-  public record FlowRow(
-      @Nullable FlowClient client,
-      @Nullable String exchange,
-      @Nullable String queue,
-      long messages,
-      double perSecond) {}
-
-  /** See {@link UnroutableKeys.Key}. */
-  public record UnroutableKey(String routingKey, FlowClient client, long messages, long timeMs) {}
-
-  /**
-   * @param flows the busiest first
-   * @param hasMore whether a node has named only its busiest flows
-   * @param unroutable only of an exchange; the latest first
-   * @param silentNodes their clients are missing
-   */
-  public record Uses(
-      List<FlowRow> flows,
-      boolean hasMore,
-      List<UnroutableKey> unroutable,
-      List<Integer> silentNodes) {}
 
   /**
    * The flows as the nodes have told them, the busiest first. They name the clients of all users.
@@ -77,7 +49,7 @@ public record Flows(Services services, UserDefinition user, long waitMs) {
             only -> CompletableFuture.completedFuture(LocalFlows.read(services.broker(), only)));
   }
 
-  public CompletableFuture<Uses> ofQueue(QueueDefinition queue) {
+  public CompletableFuture<ListFlowsResponse> ofQueue(QueueDefinition queue) {
     Right.requireVisible(user, queue.vhost());
     return ask(
         Map.of(
@@ -87,7 +59,7 @@ public record Flows(Services services, UserDefinition user, long waitMs) {
             Long.toString(queue.ref().id())));
   }
 
-  public CompletableFuture<Uses> ofExchange(String vhost, String name) {
+  public CompletableFuture<ListFlowsResponse> ofExchange(String vhost, String name) {
     Right.requireVisible(user, vhost);
     return services
         .broker()
@@ -100,11 +72,11 @@ public record Flows(Services services, UserDefinition user, long waitMs) {
   /**
    * @param connection its name, or only the address of the client
    */
-  public CompletableFuture<Uses> ofConnection(String connection) {
+  public CompletableFuture<ListFlowsResponse> ofConnection(String connection) {
     return ofClient(Map.of(LocalFlows.CONNECTION, connection));
   }
 
-  public CompletableFuture<Uses> ofChannel(String connection, int number) {
+  public CompletableFuture<ListFlowsResponse> ofChannel(String connection, int number) {
     return ofClient(
         Map.of(LocalFlows.CONNECTION, connection, LocalFlows.CHANNEL, Integer.toString(number)));
   }
@@ -138,23 +110,23 @@ public record Flows(Services services, UserDefinition user, long waitMs) {
   }
 
   /** A sum would tell what the connection of another user does. */
-  private CompletableFuture<Uses> ofClient(Map<String, String> only) {
+  private CompletableFuture<ListFlowsResponse> ofClient(Map<String, String> only) {
     return ask(only)
         .thenApply(
             all ->
-                new Uses(
-                    all.flows().stream().filter(flow -> flow.client() != null).toList(),
-                    all.hasMore(),
-                    all.unroutable(),
-                    all.silentNodes()));
+                all.toBuilder()
+                    .clearFlows()
+                    .addAllFlows(
+                        all.getFlowsList().stream().filter(row -> row.hasClient()).toList())
+                    .build());
   }
 
-  private CompletableFuture<Uses> ask(Map<String, String> only) {
+  private CompletableFuture<ListFlowsResponse> ask(Map<String, String> only) {
     return services.reports().all(FLOWS, only, waitMs).thenApply(this::join);
   }
 
-  private Uses join(Map<Integer, LocalFlows> replies) {
-    List<FlowRow> rows = new ArrayList<>();
+  private ListFlowsResponse join(Map<Integer, LocalFlows> replies) {
+    List<ListFlowsResponse.Flow> rows = new ArrayList<>();
     List<Flow> unnamed = new ArrayList<>();
     List<UnroutableKey> keys = new ArrayList<>();
     replies.forEach(
@@ -170,35 +142,42 @@ public record Flows(Services services, UserDefinition user, long waitMs) {
           for (UnroutableKeys.Key key : reply.unroutable()) {
             FlowClient client = visible(key.client(), node);
             if (client != null) {
-              keys.add(new UnroutableKey(key.routingKey(), client, key.messages(), key.timeMs()));
+              keys.add(
+                  Protos.fill(key, UnroutableKey.newBuilder(), "client").setClient(client).build());
             }
           }
         });
     LocalFlows.sums(unnamed.stream()).forEach(sum -> addRow(rows, null, sum));
     rows.sort(
-        Comparator.comparingDouble(FlowRow::perSecond)
-            .thenComparingLong(FlowRow::messages)
+        Comparator.comparingDouble(ListFlowsResponse.Flow::getPerSecond)
+            .thenComparingLong(ListFlowsResponse.Flow::getMessages)
             .reversed());
-    keys.sort(Comparator.comparingLong(UnroutableKey::timeMs).reversed());
-    return new Uses(
-        rows,
-        replies.values().stream().anyMatch(LocalFlows::hasMore),
-        keys,
-        services.reports().nodesWithout(replies));
+    keys.sort(Comparator.comparingLong(UnroutableKey::getTimeMs).reversed());
+    return ListFlowsResponse.newBuilder()
+        .addAllFlows(rows)
+        .setHasMore(replies.values().stream().anyMatch(LocalFlows::hasMore))
+        .addAllUnroutable(keys)
+        .addAllSilentNodes(services.reports().nodesWithout(replies))
+        .build();
   }
 
   private @Nullable FlowClient visible(@Nullable Client client, int node) {
     return client == null || !Right.seesClient(user, client)
         ? null
-        : new FlowClient(
-            client.describe(), client.user(), client.connection(), client.channel(), node);
+        : Protos.fill(client, FlowClient.newBuilder(), "text", "node")
+            .setText(client.describe())
+            .setNode(node)
+            .build();
   }
 
-  private void addRow(List<FlowRow> rows, @Nullable FlowClient client, Flow flow) {
+  private void addRow(List<ListFlowsResponse.Flow> rows, @Nullable FlowClient client, Flow flow) {
     QueueDefinition queue = services.catalog().queue(flow.queueId());
     if (queue != null || flow.queueId() == Flow.ANY_QUEUE) {
-      String name = queue == null ? null : queue.name();
-      rows.add(new FlowRow(client, flow.exchange(), name, flow.total(), flow.perSecond()));
+      var row = ListFlowsResponse.Flow.newBuilder();
+      Optional.ofNullable(client).ifPresent(row::setClient);
+      Optional.ofNullable(flow.exchange()).ifPresent(row::setExchange);
+      Optional.ofNullable(queue).map(QueueDefinition::name).ifPresent(row::setQueue);
+      rows.add(row.setMessages(flow.total()).setPerSecond(flow.perSecond()).build());
     }
   }
 }

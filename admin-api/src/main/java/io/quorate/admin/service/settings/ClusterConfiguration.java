@@ -6,12 +6,16 @@ import com.google.gson.reflect.TypeToken;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.Secrets;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.v1.ChangeSettingsResponse;
+import io.quorate.admin.v1.ListSettingsResponse;
+import io.quorate.admin.v1.Setting;
+import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -23,22 +27,6 @@ import org.jspecify.annotations.Nullable;
  * @param waitMs for the replies of the nodes
  */
 public record ClusterConfiguration(Services services, long waitMs) {
-
-  /** The value of a setting on one node. */
-  public record SettingValue(int node, String value, String origin) {}
-
-  /**
-   * @param live whether it can change while the nodes run
-   * @param differs whether nodes have different values, although they should have the same
-   */
-  public record SettingView(
-      String name, boolean live, boolean differs, List<SettingValue> values) {}
-
-  /** The settings, in the order of the reference. */
-  public record SettingsView(List<SettingView> settings, List<Integer> silentNodes) {}
-
-  /** What a node says of a change. */
-  public record SettingChange(int node, boolean done, String text) {}
 
   private record Outcome(boolean isDone, String text) {}
 
@@ -83,11 +71,12 @@ public record ClusterConfiguration(Services services, long waitMs) {
     }
   }
 
-  public CompletableFuture<SettingsView> list() {
+  /** The settings, in the order of the reference. */
+  public CompletableFuture<ListSettingsResponse> list() {
     return services.reports().all(LIST, waitMs).thenApply(this::join);
   }
 
-  private SettingsView join(Map<Integer, List<LocalSettings.Value>> nodes) {
+  private ListSettingsResponse join(Map<Integer, List<LocalSettings.Value>> nodes) {
     Map<String, Map<Integer, LocalSettings.Value>> byName = new LinkedHashMap<>();
     nodes.forEach(
         (node, values) ->
@@ -96,21 +85,25 @@ public record ClusterConfiguration(Services services, long waitMs) {
                     byName
                         .computeIfAbsent(one.name(), name -> new LinkedHashMap<>())
                         .put(node, one)));
-    return new SettingsView(
-        byName.values().stream().map(ClusterConfiguration::compare).toList(),
-        services.reports().nodesWithout(nodes));
+    return ListSettingsResponse.newBuilder()
+        .addAllSettings(byName.values().stream().map(ClusterConfiguration::compare).toList())
+        .addAllSilentNodes(services.reports().nodesWithout(nodes))
+        .build();
   }
 
-  private static SettingView compare(Map<Integer, LocalSettings.Value> byNode) {
+  private static Setting compare(Map<Integer, LocalSettings.Value> byNode) {
     LocalSettings.Value first = byNode.values().iterator().next();
-    List<SettingValue> values = new ArrayList<>();
+    Setting.Builder setting = Setting.newBuilder().setName(first.name()).setLive(first.isLive());
     byNode.forEach(
         (node, one) ->
-            values.add(
-                new SettingValue(node, Secrets.hide(one.name(), one.value()), one.origin())));
+            setting
+                .addValuesBuilder()
+                .setNode(node)
+                .setValue(Secrets.hide(one.name(), one.value()))
+                .setOrigin(one.origin()));
     long kinds =
         byNode.values().stream().map(ClusterConfiguration::comparedPart).distinct().count();
-    return new SettingView(first.name(), first.isLive(), kinds > 1, values);
+    return setting.setDiffers(kinds > 1).build();
   }
 
   /** Each node has its own files for TLS, but all nodes should have them or none. */
@@ -126,7 +119,7 @@ public record ClusterConfiguration(Services services, long waitMs) {
    *
    * @param node null for all
    */
-  public CompletableFuture<List<SettingChange>> set(
+  public CompletableFuture<ChangeSettingsResponse> set(
       UserDefinition user, String name, String value, @Nullable Integer node) {
 
     return change(SET, Map.of("name", name, "value", value, "operator", isOperator(user)), node);
@@ -137,7 +130,7 @@ public record ClusterConfiguration(Services services, long waitMs) {
    *
    * @param node null for all
    */
-  public CompletableFuture<List<SettingChange>> reload(
+  public CompletableFuture<ChangeSettingsResponse> reload(
       UserDefinition user, @Nullable Integer node) {
     return change(RELOAD, Map.of("operator", isOperator(user)), node);
   }
@@ -147,23 +140,30 @@ public record ClusterConfiguration(Services services, long waitMs) {
     return Boolean.toString(user.name().isEmpty());
   }
 
-  private CompletableFuture<List<SettingChange>> change(
+  private CompletableFuture<ChangeSettingsResponse> change(
       NodeReports.Kind<Outcome> kind, Map<String, String> details, @Nullable Integer only) {
-    List<CompletableFuture<SettingChange>> replies =
-        services.status().nodes().stream()
-            .filter(node -> only == null || only == node.id())
-            .map(
-                node ->
-                    services
-                        .reports()
-                        .of(node.id(), kind, details, waitMs)
-                        .thenApply(reply -> reply.orElse(SILENT))
-                        .thenApply(one -> new SettingChange(node.id(), one.isDone(), one.text())))
-            .toList();
+    Map<Integer, CompletableFuture<Optional<Outcome>>> replies = new LinkedHashMap<>();
+    services.status().nodes().stream()
+        .map(ClusterStatus.Node::id)
+        .filter(node -> only == null || only.equals(node))
+        .forEach(node -> replies.put(node, services.reports().of(node, kind, details, waitMs)));
     if (replies.isEmpty()) {
       throw new RefusedException(RefusedException.Reason.NOT_FOUND, "no node " + only);
     }
-    return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
-        .thenApply(done -> replies.stream().map(CompletableFuture::join).toList());
+    return CompletableFuture.allOf(replies.values().toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            done -> {
+              ChangeSettingsResponse.Builder response = ChangeSettingsResponse.newBuilder();
+              replies.forEach(
+                  (node, reply) -> {
+                    Outcome one = reply.join().orElse(SILENT);
+                    response
+                        .addNodesBuilder()
+                        .setNode(node)
+                        .setDone(one.isDone())
+                        .setText(one.text());
+                  });
+              return response.build();
+            });
   }
 }

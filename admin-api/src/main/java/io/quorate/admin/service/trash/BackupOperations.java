@@ -2,10 +2,11 @@ package io.quorate.admin.service.trash;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import com.google.protobuf.ByteString;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.v1.BackupProgress;
+import io.quorate.admin.v1.BackupUpload;
 import io.quorate.message.v1.PeekedMessage;
 import io.quorate.message.v1.SavedPart;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
@@ -27,35 +28,35 @@ public record BackupOperations(Services services, UserDefinition user, String so
 
   private static final int PAGE_MESSAGES = 100;
 
-  /**
-   * @param position the target has the saved messages up to this one from an earlier attempt
-   */
-  public record Begun(TargetPreparation.Prepared prepared, long position) {}
-
-  /**
-   * Declares and binds the target.
-   *
-   * @param to empty for the old name
-   */
-  public CompletableFuture<Begun> begin(
-      ByteString label, String to, long bytes, long lastPosition) {
-    SavedQueue saved = services.broker().trash().decode(label);
-    return prepare(saved, to, bytes, lastPosition)
-        .thenApply(
-            begun -> {
-              new TrashAudit(user)
-                  .restoreBegun(
-                      Operation.RESTORE_QUEUE, saved.definition(), begun.prepared().target());
-              return begun;
-            });
+  /** Declares and binds the target. The result tells how far an earlier attempt has got. */
+  public CompletableFuture<BackupProgress> begin(BackupUpload request) {
+    SavedQueue saved = services.broker().trash().decode(request.getData());
+    TargetPreparation preparation = new TargetPreparation(services, user, saved, request.getTo());
+    return findProgress(preparation, saved, request.getLastPosition())
+        .thenCompose(
+            position ->
+                preparation
+                    .run(position == 0 ? request.getBytes() : 0)
+                    .thenApply(
+                        prepared -> {
+                          new TrashAudit(user)
+                              .restoreBegun(
+                                  Operation.RESTORE_QUEUE, saved.definition(), prepared.target());
+                          return BackupProgress.newBuilder()
+                              .setPosition(position)
+                              .setTargetId(prepared.target().ref().id())
+                              .setTarget(prepared.target().name())
+                              .setDefinitions(prepared.definitions())
+                              .build();
+                        }));
   }
 
-  private CompletableFuture<Begun> prepare(
-      SavedQueue saved, String to, long bytes, long lastPosition) {
-    TargetPreparation preparation = new TargetPreparation(services, user, saved, to);
+  /** Completes with the position up to which the target has the saved messages already. */
+  private CompletableFuture<Long> findProgress(
+      TargetPreparation preparation, SavedQueue saved, long lastPosition) {
     QueueDefinition existing = preparation.existing();
     if (existing == null || !existing.ref().replicated()) {
-      return preparation.run(bytes).thenApply(prepared -> new Begun(prepared, 0));
+      return completedFuture(0L);
     }
     boolean isOriginal =
         existing.ref().id() == saved.definition().ref().id()
@@ -63,21 +64,19 @@ public record BackupOperations(Services services, UserDefinition user, String so
     return store(existing.ref().id(), SavedPart.getDefaultInstance())
         .thenCompose(
             earlier -> {
-              boolean isFirst = earlier.position() == 0;
+              boolean isFirst = earlier.getPosition() == 0;
               CompletableFuture<Long> oldest =
                   isFirst && isOriginal
                       ? oldestPosition(existing)
                       : completedFuture(Long.MAX_VALUE);
-              return oldest
-                  .thenCompose(
-                      position -> {
-                        if (position <= lastPosition) {
-                          throw preparation.refusal(
-                              "it still has messages of the backup, which it would get twice");
-                        }
-                        return preparation.run(isFirst ? bytes : 0);
-                      })
-                  .thenApply(prepared -> new Begun(prepared, earlier.position()));
+              return oldest.thenApply(
+                  position -> {
+                    if (position <= lastPosition) {
+                      throw preparation.refusal(
+                          "it still has messages of the backup, which it would get twice");
+                    }
+                    return earlier.getPosition();
+                  });
             });
   }
 
@@ -115,13 +114,22 @@ public record BackupOperations(Services services, UserDefinition user, String so
   }
 
   /** See {@link Trash#store}. */
-  public CompletableFuture<Trash.Step> store(long targetId, SavedPart part) {
+  public CompletableFuture<BackupProgress> store(long targetId, SavedPart part) {
     QueueDefinition target = services.catalog().queue(targetId);
     if (target == null || !target.has(QueueRole.Rule.MAY_BE_FILLED)) {
       throw new RefusedException(
           Reason.NOT_FOUND, "the target was deleted, or only the broker fills it");
     }
     services.access(Right.asClient(user, target.vhost()), target.vhost()).fillQueue(target.name());
-    return services.broker().trash().store(target, source, part);
+    return services
+        .broker()
+        .trash()
+        .store(target, source, part)
+        .thenApply(
+            step ->
+                BackupProgress.newBuilder()
+                    .setPosition(step.position())
+                    .setMessages(step.messages())
+                    .build());
   }
 }

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.v1.RestoredDefinitions;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
@@ -27,19 +28,9 @@ import org.jspecify.annotations.Nullable;
  * Declares and binds the queue that gets saved messages, with the rights of the user who restores
  * them. Each step can be repeated.
  */
-public final class TargetPreparation {
+final class TargetPreparation {
 
-  /**
-   * What it has declared.
-   *
-   * @param reasons why bindings were skipped; the first different ones
-   */
-  public record Account(
-      boolean isQueueDeclared, int bindings, int bindingsSkipped, List<String> reasons) {
-    static final Account NOTHING = new Account(false, 0, 0, List.of());
-  }
-
-  public record Prepared(QueueDefinition target, Account account) {}
+  record Prepared(QueueDefinition target, RestoredDefinitions definitions) {}
 
   private static final int MAX_REASONS = 10;
 
@@ -157,9 +148,10 @@ public final class TargetPreparation {
    * copy of each new message.
    */
   private CompletableFuture<Prepared> bind(QueueDefinition target, boolean isNew) {
+    RestoredDefinitions.Builder account = RestoredDefinitions.newBuilder().setQueueDeclared(isNew);
     QueueDefinition namesake = services.catalog().queue(vhost, old.name());
     if (namesake != null && (namesake.ref().id() == old.ref().id() || !name.equals(old.name()))) {
-      return completedFuture(new Prepared(target, new Account(isNew, 0, 0, List.of())));
+      return completedFuture(new Prepared(target, account.build()));
     }
     List<BindingDefinition> all = saved.bindings();
     if (all.size() < saved.bindingCount()) {
@@ -177,14 +169,11 @@ public final class TargetPreparation {
               services.executor());
     }
     return done.thenApply(
-        ended ->
-            new Prepared(
-                target,
-                new Account(
-                    isNew,
-                    bound.get(),
-                    saved.bindingCount() - bound.get(),
-                    reasons.stream().limit(MAX_REASONS).toList())));
+        ended -> {
+          account.setBindings(bound.get()).setBindingsSkipped(saved.bindingCount() - bound.get());
+          reasons.stream().limit(MAX_REASONS).forEach(account::addReasons);
+          return new Prepared(target, account.build());
+        });
   }
 
   private CompletableFuture<?> bind(BindingDefinition former) {

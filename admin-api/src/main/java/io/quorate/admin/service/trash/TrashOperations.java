@@ -2,10 +2,15 @@ package io.quorate.admin.service.trash;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.quorate.admin.service.Json;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.v1.DropTrashEntriesResponse;
+import io.quorate.admin.v1.RestoredDefinitions;
 import io.quorate.raftqueue.api.access.Access;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -16,7 +21,10 @@ import io.quorate.raftqueue.api.trash.TrashEntry;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The trash as one user sees it. An entry needs the right to read its queue. Rights end with their
@@ -24,14 +32,63 @@ import java.util.concurrent.CompletableFuture;
  */
 public record TrashOperations(Services services, UserDefinition user) {
 
+  /**
+   * The message {@code TrashEntry} of trash.proto. It is a record, because HTTP shows the values of
+   * arguments that protobuf's {@code Struct} would change, such as large integers.
+   */
+  public record TrashEntryView(
+      String id,
+      String vhost,
+      boolean vhostDeleted,
+      String queue,
+      String type,
+      String cause,
+      @Nullable String user,
+      long timeMs,
+      long expiresMs,
+      long messages,
+      long restored,
+      long remaining,
+      long bytes,
+      String state,
+      String target,
+      String note,
+      Map<String, Object> arguments,
+      @Json.Only({"source", "routing_key", "arguments"}) List<BindingDefinition> bindings) {}
+
+  public record TrashView(List<TrashEntryView> entries, List<Integer> silentShards) {}
+
   /** A restore that has begun, or had ended before. */
-  public record Begun(TrashEntry entry, TargetPreparation.Account definitions) {}
+  public record RestoreView(TrashEntryView entry, @Json.Inline RestoredDefinitions definitions) {}
+
+  private TrashEntryView view(TrashEntry entry) {
+    QueueDefinition queue = entry.queue().definition();
+    return new TrashEntryView(
+        entry.id().toString(),
+        entry.vhost(),
+        isOfDeletedVhost(entry),
+        entry.name(),
+        queue.type(),
+        entry.cause().name().toLowerCase(Locale.ROOT),
+        entry.user(),
+        entry.timeMs(),
+        entry.expiresMs(),
+        entry.messages(),
+        entry.restored(),
+        entry.remaining(),
+        entry.bytes(),
+        entry.state().name().toLowerCase(Locale.ROOT),
+        entry.target(),
+        entry.note(),
+        queue.arguments(),
+        entry.queue().bindings());
+  }
 
   private Trash trash() {
     return services.broker().trash();
   }
 
-  public boolean isOfDeletedVhost(TrashEntry entry) {
+  private boolean isOfDeletedVhost(TrashEntry entry) {
     VhostDefinition present = services.catalog().vhost(entry.vhost());
     return present == null || present.id() != entry.vhostId();
   }
@@ -67,17 +124,22 @@ public record TrashOperations(Services services, UserDefinition user) {
   }
 
   /** An empty name stands for any. */
-  public CompletableFuture<Trash.Contents> list(String vhost, String queue, long waitMs) {
+  public CompletableFuture<TrashView> list(String vhost, String queue, long waitMs) {
     return trash()
         .list(vhost.isEmpty() ? null : vhost, queue.isEmpty() ? null : queue, waitMs)
         .thenApplyAsync(
             all ->
-                new Trash.Contents(
-                    all.entries().stream().filter(this::isVisible).toList(), all.silentShards()),
+                new TrashView(
+                    all.entries().stream().filter(this::isVisible).map(this::view).toList(),
+                    all.silentShards()),
             services.executor());
   }
 
-  public CompletableFuture<TrashEntry> get(String id) {
+  public CompletableFuture<TrashEntryView> show(String id) {
+    return get(id).thenApply(this::view);
+  }
+
+  private CompletableFuture<TrashEntry> get(String id) {
     return trash()
         .get(TrashEntry.Id.parse(id))
         .thenApplyAsync(this::requireRight, services.executor());
@@ -86,7 +148,7 @@ public record TrashOperations(Services services, UserDefinition user) {
   /**
    * @param to empty for the target of a restore under way, or else the old name
    */
-  public CompletableFuture<Begun> restore(String id, String to) {
+  public CompletableFuture<RestoreView> restore(String id, String to) {
     return get(id)
         .thenApply(this::requireRightToEmpty)
         .thenCompose(
@@ -95,7 +157,8 @@ public record TrashOperations(Services services, UserDefinition user) {
               if (entry.state() == TrashEntry.State.YIELDED) {
                 throw refusal(entry, "its messages were removed, because " + entry.note());
               } else if (entry.state() != TrashEntry.State.KEPT && isSameTarget) {
-                return completedFuture(new Begun(entry, TargetPreparation.Account.NOTHING));
+                return completedFuture(
+                    new RestoreView(view(entry), RestoredDefinitions.getDefaultInstance()));
               } else if (entry.state() == TrashEntry.State.RESTORED) {
                 throw refusal(
                     entry, "its messages have returned into queue '%s'".formatted(entry.target()));
@@ -106,7 +169,8 @@ public record TrashOperations(Services services, UserDefinition user) {
             });
   }
 
-  private CompletableFuture<Begun> begin(TrashEntry entry, TargetPreparation.Prepared prepared) {
+  private CompletableFuture<RestoreView> begin(
+      TrashEntry entry, TargetPreparation.Prepared prepared) {
     return trash()
         .restore(entry, prepared.target())
         .thenApply(
@@ -114,7 +178,7 @@ public record TrashOperations(Services services, UserDefinition user) {
               new TrashAudit(user)
                   .restoreBegun(
                       Operation.RESTORE_TRASH_ENTRY, entry.queue().definition(), prepared.target());
-              return new Begun(begun, prepared.account());
+              return new RestoreView(view(begun), prepared.definitions());
             });
   }
 
@@ -124,8 +188,8 @@ public record TrashOperations(Services services, UserDefinition user) {
         "cannot restore entry %s of queue '%s': %s".formatted(entry.id(), entry.name(), problem));
   }
 
-  /** Completes with those of the entries that existed for this user. */
-  public CompletableFuture<List<TrashEntry>> drop(List<String> ids) {
+  /** Counts those of the entries that existed for this user. */
+  public CompletableFuture<DropTrashEntriesResponse> drop(List<String> ids) {
     List<TrashEntry> found = new ArrayList<>();
     CompletableFuture<?> read = completedFuture(null);
     for (String id : new LinkedHashSet<>(ids)) {
@@ -146,7 +210,10 @@ public record TrashOperations(Services services, UserDefinition user) {
         .thenApply(
             dropped -> {
               found.forEach(new TrashAudit(user)::dropped);
-              return found;
+              return DropTrashEntriesResponse.newBuilder()
+                  .setEntries(found.size())
+                  .setMessages(found.stream().mapToLong(TrashEntry::remaining).sum())
+                  .build();
             });
   }
 }

@@ -3,6 +3,7 @@ package io.quorate.admin.service.trash;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.quorate.admin.service.QueueStatsCollector;
+import io.quorate.admin.v1.UndoOffer;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
@@ -15,18 +16,20 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Whether a purge or a deletion can be undone. Both texts are empty if it has removed nothing.
- *
- * @param entry its id in the trash
- * @param obstacle why it cannot be undone
- */
-public record Undo(String entry, String obstacle) {
+/** Tells whether a purge or a deletion can be undone. */
+public final class Undo {
 
-  public static final Undo NEEDLESS = new Undo("", "");
+  /** The removal has taken no message, or was meant to be for ever. */
+  public static final UndoOffer NEEDLESS = UndoOffer.getDefaultInstance();
+
+  private Undo() {}
+
+  private static UndoOffer impossible(String obstacle) {
+    return UndoOffer.newBuilder().setObstacle(obstacle).build();
+  }
 
   /** What to expect if the messages of a queue are removed. */
-  public static Undo ofPlan(Broker broker, QueueDefinition queue, @Nullable QueueStats stats) {
+  public static UndoOffer ofPlan(Broker broker, QueueDefinition queue, @Nullable QueueStats stats) {
     if (stats == null || stats.messages() == 0) {
       return NEEDLESS;
     }
@@ -34,7 +37,7 @@ public record Undo(String entry, String obstacle) {
     if (obstacle == null) {
       obstacle = broker.trash().whyNoRoom(List.of(sizeOf(queue, stats)));
     }
-    return obstacle == null ? NEEDLESS : new Undo("", obstacle);
+    return obstacle == null ? NEEDLESS : impossible(obstacle);
   }
 
   private static Trash.Size sizeOf(QueueDefinition queue, QueueStats stats) {
@@ -48,14 +51,14 @@ public record Undo(String entry, String obstacle) {
    * @param queue as it was before; null if there was none, or if the removal was for ever
    * @param ready the number in the answer. A deletion also removes messages that are not ready
    */
-  public static CompletableFuture<Undo> find(
+  public static CompletableFuture<UndoOffer> find(
       Trash trash, @Nullable QueueDefinition queue, boolean isPurge, long ready, long waitMs) {
     if (queue == null || (isPurge && ready == 0)) {
       return completedFuture(NEEDLESS);
     }
     String obstacle = trash.whyNotKept(queue);
     if (obstacle != null) {
-      return completedFuture(ready == 0 ? NEEDLESS : new Undo("", obstacle));
+      return completedFuture(ready == 0 ? NEEDLESS : impossible(obstacle));
     }
     return trash
         .entriesOf(queue, waitMs)
@@ -68,9 +71,11 @@ public record Undo(String entry, String obstacle) {
                     .orElse(NEEDLESS));
   }
 
-  private static Undo of(Trash trash, TrashEntry entry) {
+  private static UndoOffer of(Trash trash, TrashEntry entry) {
     String obstacle = whyLost(trash, List.of(entry));
-    return obstacle == null ? new Undo(entry.id().toString(), "") : new Undo("", obstacle);
+    return obstacle == null
+        ? UndoOffer.newBuilder().setEntry(entry.id().toString()).build()
+        : impossible(obstacle);
   }
 
   /** Why one of the entries has yielded, or is about to; null if they stay. */

@@ -16,6 +16,10 @@ public record BindingDefinition(
     String routingKey,
     Map<String, Object> arguments) {
 
+  public boolean toExchange() {
+    return !toQueue;
+  }
+
   /** Adds it. */
   public CatalogChange toBind() {
     return new CatalogChange.Bind(this);
