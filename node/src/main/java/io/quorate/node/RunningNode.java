@@ -5,8 +5,10 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.quorate.admin.service.LocalNode;
+import io.quorate.admin.service.NodeUsage;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.raftqueue.api.admin.ClientConnections;
+import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
 import io.quorate.raftqueue.limits.LimitSettings;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.io.IOException;
@@ -116,14 +118,22 @@ final class RunningNode implements LocalNode {
   }
 
   @Override
-  public Figures figures() {
+  public int maxConnections() {
+    return settings.get(AmqpSettings.MAX_CONNECTIONS);
+  }
+
+  @Override
+  public NodeUsage usage(
+      String name, List<ClientConnection> connections, Map<String, Long> messages) {
     long process = processBytes();
     @Nullable UnixOperatingSystemMXBean system =
         ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
             ? unix
             : null;
-    return new Figures(
+    return new NodeUsage(
         ManagementFactory.getRuntimeMXBean().getUptime(),
+        Long.toString(ProcessHandle.current().pid()),
+        Runtime.getRuntime().availableProcessors(),
         process,
         memoryLimit(process),
         gauge("quorate.disk.free.bytes"),
@@ -131,7 +141,12 @@ final class RunningNode implements LocalNode {
         system == null ? 0 : system.getOpenFileDescriptorCount(),
         system == null ? 0 : system.getMaxFileDescriptorCount(),
         ManagementFactory.getThreadMXBean().getThreadCount(),
-        settings.get(AmqpSettings.MAX_CONNECTIONS),
+        connections.size(),
+        connections.stream().mapToInt(one -> one.channels().size()).sum(),
+        listeners().stream()
+            .map(one -> new NodeUsage.Port(name, one.protocol(), one.host(), one.port(), Map.of()))
+            .toList(),
+        messages,
         churn(),
         Map.of("accepted", count("logins.accepted"), "refused", count("logins.refused")));
   }

@@ -4,6 +4,7 @@ import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Traffic;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -125,7 +126,7 @@ final class ExchangeResource implements Routes.Resource {
         () -> call.catalog().exchange(call.vhost(), call.exchange("exchange")), NOT_FOUND);
   }
 
-  private ExchangeView describe(ExchangeDefinition one, Map<String, Traffic.Count> traffic) {
+  private ExchangeView describe(ExchangeDefinition one, Map<String, QueueStats.Traffic> traffic) {
     return new ExchangeView(
         one.name(),
         one.vhost(),

@@ -3,12 +3,12 @@ package io.quorate.admin.http;
 import io.quorate.admin.service.ConsumerView.ChannelDetails;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.Traffic;
-import io.quorate.admin.service.Traffic.Count;
 import io.quorate.admin.service.flows.Flows;
 import io.quorate.admin.v1.FlowClient;
 import io.quorate.admin.v1.ListFlowsResponse;
 import io.quorate.admin.v1.ListFlowsResponse.Flow;
 import io.quorate.raftqueue.api.stats.MessageEvent;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -124,14 +124,17 @@ record FlowFields(Services services, String vhost, List<Flow> flows, boolean isW
     if (!isWanted) {
       return null;
     }
-    Map<FlowStats, Map<String, Count>> sums = new LinkedHashMap<>();
+    Map<FlowStats, Map<String, QueueStats.Traffic>> sums = new LinkedHashMap<>();
     flows.forEach(
         flow -> {
           FlowStats key = end.apply(flow);
           String event = flow.hasExchange() ? MessageEvent.PUBLISH.label() : Traffic.DELIVER_GET;
           if (key != null) {
             sums.computeIfAbsent(key, any -> new LinkedHashMap<>())
-                .merge(event, new Count(flow.getMessages(), flow.getPerSecond()), Count::plus);
+                .merge(
+                    event,
+                    new QueueStats.Traffic(flow.getMessages(), flow.getPerSecond()),
+                    QueueStats.Traffic::plus);
           }
         });
     return sums.entrySet().stream()

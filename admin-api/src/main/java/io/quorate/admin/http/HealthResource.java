@@ -299,7 +299,7 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
   }
 
   private CompletableFuture<Reply> belowConnectionLimit(Call call) {
-    int limit = local.figures().maxConnections();
+    int limit = local.maxConnections();
     return local
         .connections()
         .list()

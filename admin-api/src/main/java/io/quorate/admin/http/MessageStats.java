@@ -10,7 +10,6 @@ import static io.quorate.raftqueue.api.stats.MessageEvent.PUBLISH;
 import static io.quorate.raftqueue.api.stats.MessageEvent.REDELIVER;
 
 import io.quorate.admin.service.Traffic;
-import io.quorate.admin.service.Traffic.Count;
 import io.quorate.raftqueue.api.stats.MessageEvent;
 import io.quorate.raftqueue.api.stats.QueueDetails;
 import io.quorate.raftqueue.api.stats.QueueStats;
@@ -25,16 +24,16 @@ final class MessageStats {
   private MessageStats() {}
 
   /** By label. A queue whose leader has not replied has only the three main counts. */
-  static Map<String, Count> ofQueue(QueueStats stats) {
-    Map<String, Count> counts = new HashMap<>();
-    counts.put(PUBLISH.label(), Count.of(stats.published()));
-    counts.put(Traffic.DELIVER_GET, Count.of(stats.delivered()));
-    counts.put(ACK.label(), Count.of(stats.ackedByClients()));
+  static Map<String, QueueStats.Traffic> ofQueue(QueueStats stats) {
+    Map<String, QueueStats.Traffic> counts = new HashMap<>();
+    counts.put(PUBLISH.label(), stats.published());
+    counts.put(Traffic.DELIVER_GET, stats.delivered());
+    counts.put(ACK.label(), stats.ackedByClients());
     QueueDetails details = stats.details();
     if (details != null) {
       for (MessageEvent event :
           List.of(DELIVER, DELIVER_NO_ACK, GET, GET_NO_ACK, GET_EMPTY, REDELIVER)) {
-        counts.put(event.label(), Count.of(details.count(event)));
+        counts.put(event.label(), details.count(event));
       }
     }
     return counts;
@@ -44,7 +43,7 @@ final class MessageStats {
    * @param series null without a history
    */
   static Map<String, Object> describe(
-      Map<String, Count> counts, Samples samples, @Nullable Series series) {
+      Map<String, QueueStats.Traffic> counts, Samples samples, @Nullable Series series) {
     return Traffic.describe(
         counts, (name, count) -> samples.details(count.perSecond(), series, name));
   }

@@ -4,7 +4,6 @@ import io.quorate.admin.service.QueueStatsCollector;
 import io.quorate.admin.service.Rate;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.Traffic;
-import io.quorate.admin.service.Traffic.Count;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.stats.MessageCounts;
 import io.quorate.raftqueue.api.stats.QueueStats;
@@ -25,14 +24,16 @@ record VhostFigures(
     Rate messagesUnacknowledgedDetails,
     Map<String, Object> messageStats) {
 
-  private record Lengths(Count all, Count ready, Count unacked) {
-    static final Lengths NONE = new Lengths(Count.NONE, Count.NONE, Count.NONE);
+  private record Lengths(
+      QueueStats.Traffic all, QueueStats.Traffic ready, QueueStats.Traffic unacked) {
+    static final Lengths NONE =
+        new Lengths(QueueStats.Traffic.NONE, QueueStats.Traffic.NONE, QueueStats.Traffic.NONE);
 
     static Lengths of(QueueStats stats) {
       return new Lengths(
-          new Count(stats.messages(), stats.messagesPerSecond()),
-          new Count(stats.ready(), stats.readyPerSecond()),
-          new Count(stats.unacked(), stats.unackedPerSecond()));
+          new QueueStats.Traffic(stats.messages(), stats.messagesPerSecond()),
+          new QueueStats.Traffic(stats.ready(), stats.readyPerSecond()),
+          new QueueStats.Traffic(stats.unacked(), stats.unackedPerSecond()));
     }
 
     Lengths plus(Lengths other) {
@@ -74,9 +75,10 @@ record VhostFigures(
     }
   }
 
-  private static VhostFigures of(Lengths lengths, Map<String, Count> counted) {
-    Map<String, Count> traffic = new HashMap<>(counted);
-    MessageCounts.OF_VHOSTS.forEach(event -> traffic.putIfAbsent(event.label(), Count.NONE));
+  private static VhostFigures of(Lengths lengths, Map<String, QueueStats.Traffic> counted) {
+    Map<String, QueueStats.Traffic> traffic = new HashMap<>(counted);
+    MessageCounts.OF_VHOSTS.forEach(
+        event -> traffic.putIfAbsent(event.label(), QueueStats.Traffic.NONE));
     return new VhostFigures(
         lengths.all().total(),
         Rate.of(lengths.all().perSecond()),
@@ -84,6 +86,6 @@ record VhostFigures(
         Rate.of(lengths.ready().perSecond()),
         lengths.unacked().total(),
         Rate.of(lengths.unacked().perSecond()),
-        Traffic.describe(Traffic.withDeliverGet(traffic, Count::plus)));
+        Traffic.describe(Traffic.withDeliverGet(traffic, QueueStats.Traffic::plus)));
   }
 }

@@ -2,7 +2,6 @@ package io.quorate.admin.service;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.quorate.admin.service.NodeReports.Reporter;
 import io.quorate.raftqueue.api.admin.ClientConnections;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
 import io.quorate.raftqueue.api.stats.MessageCounts;
@@ -14,53 +13,35 @@ import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /** Replies to the {@link NodeReports} that other nodes, and this one, ask of this node. */
-public final class LocalReports {
-
-  private final Services services;
-  private final LocalNode node;
-
-  public LocalReports(Services services, LocalNode node) {
-    this.services = services;
-    this.node = node;
-  }
+public record LocalReports(Services services, LocalNode node) {
 
   public void start() {
     RunningJobs jobs = new RunningJobs(services);
-    services
-        .reports()
-        .replyWith(
-            List.of(
-                new Reporter<>(
-                    NodeReports.USAGE, details -> node.connections().list().thenApply(this::usage)),
-                new Reporter<>(
-                    NodeReports.MESSAGES, details -> completedFuture(messagesAndChurn())),
-                new Reporter<>(
-                    NodeReports.VHOST_TRAFFIC,
-                    details -> completedFuture(Traffic.countVhosts(counts()))),
-                new Reporter<>(
-                    NodeReports.EXCHANGE_TRAFFIC,
-                    only -> completedFuture(Traffic.countExchanges(counts(), only))),
-                new Reporter<>(NodeReports.CONNECTIONS, details -> ofConnections(this::connection)),
-                new Reporter<>(NodeReports.CHANNELS, details -> ofConnections(this::channels)),
-                new Reporter<>(
-                    NodeReports.CONSUMERS,
-                    only -> ofConnections((name, one) -> consumers(name, one, only))),
-                new Reporter<>(
-                    NodeReports.STREAM_PUBLISHERS,
-                    details -> ofConnections(StreamClients::publishersOf)),
-                new Reporter<>(
-                    NodeReports.STREAM_CONSUMERS,
-                    details -> ofConnections(StreamClients::consumersOf)),
-                new Reporter<>(
-                    MigrationControl.REPORT, details -> new MigrationControl(services).report()),
-                new Reporter<>(RunningJobs.JOBS, details -> completedFuture(jobs.reportJobs())),
-                new Reporter<>(
-                    RunningJobs.CONSUMED, details -> completedFuture(jobs.reportConsumed(details))),
-                new Reporter<>(NodeReports.CLOSE, this::close)));
+    NodeReports reports = services.reports();
+    reports.replyTo(NodeReports.USAGE, details -> node.connections().list().thenApply(this::usage));
+    reports.replyTo(NodeReports.MESSAGES, details -> completedFuture(messagesAndChurn()));
+    reports.replyTo(
+        NodeReports.VHOST_TRAFFIC, details -> completedFuture(Traffic.countVhosts(counts())));
+    reports.replyTo(
+        NodeReports.EXCHANGE_TRAFFIC,
+        only -> completedFuture(Traffic.countExchanges(counts(), only)));
+    reports.replyTo(NodeReports.CONNECTIONS, details -> ofConnections(this::connection));
+    reports.replyTo(NodeReports.CHANNELS, details -> ofConnections(this::channels));
+    reports.replyTo(
+        NodeReports.CONSUMERS, only -> ofConnections((name, one) -> consumers(name, one, only)));
+    reports.replyTo(
+        NodeReports.STREAM_PUBLISHERS, details -> ofConnections(StreamClients::publishersOf));
+    reports.replyTo(
+        NodeReports.STREAM_CONSUMERS, details -> ofConnections(StreamClients::consumersOf));
+    reports.replyTo(MigrationControl.REPORT, details -> new MigrationControl(services).report());
+    reports.replyTo(RunningJobs.JOBS, details -> completedFuture(jobs.reportJobs()));
+    reports.replyTo(RunningJobs.CONSUMED, details -> completedFuture(jobs.reportConsumed(details)));
+    reports.replyTo(NodeReports.CLOSE, this::close);
+    reports.start();
   }
 
   private NodeUsage usage(List<ClientConnection> connections) {
-    return NodeUsage.of(services.ownName(), node, connections, messages());
+    return node.usage(services.ownName(), connections, messages());
   }
 
   private MessageCounts counts() {

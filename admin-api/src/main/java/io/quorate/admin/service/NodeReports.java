@@ -21,8 +21,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -38,9 +38,6 @@ public final class NodeReports {
 
   /** A kind of report: its name in a request, and the type of the reply. */
   public record Kind<T>(String name, TypeToken<T> type) {}
-
-  /** Replies for this node, from the details of a request. */
-  record Reporter<T>(Kind<T> kind, Function<Map<String, String>, CompletableFuture<T>> reply) {}
 
   private record Request(String name, Map<String, String> details) {}
 
@@ -71,39 +68,36 @@ public final class NodeReports {
 
   private final ClusterStatus status;
   private final Executor executor;
-  private final List<Reporter<?>> reporters = new CopyOnWriteArrayList<>();
+
+  /** By the name of a kind, what makes the reply of this node from the details of a request. */
+  private final Map<String, Function<Map<String, String>, ? extends CompletableFuture<?>>>
+      reporters = new ConcurrentHashMap<>();
 
   NodeReports(ClusterStatus status, Executor executor) {
     this.status = status;
     this.executor = executor;
   }
 
-  /** Sets what replies for this node. */
-  void replyWith(List<Reporter<?>> first) {
-    reporters.addAll(first);
+  /** Begins to reply for this node. */
+  void start() {
     // Requests arrive while the node stops, too. Then supplyAsync would throw on the asking thread.
     status.onAsked(
         asked ->
             completedFuture(asked)
                 .thenApplyAsync(bytes -> decode(bytes, TypeToken.get(Request.class)), executor)
-                .thenCompose(request -> report(request)));
+                .thenCompose(this::report));
   }
 
   /** Adds a kind of report that this node replies to. */
   public <T> void replyTo(Kind<T> kind, Function<Map<String, String>, CompletableFuture<T>> reply) {
-    reporters.add(new Reporter<>(kind, reply));
+    reporters.putIfAbsent(kind.name(), reply);
   }
 
   private CompletableFuture<ByteString> report(Request request) {
-    for (Reporter<?> reporter : reporters) {
-      if (reporter.kind().name().equals(request.name())) {
-        return reporter
-            .reply()
-            .apply(request.details())
-            .thenApplyAsync(NodeReports::encode, executor);
-      }
-    }
-    return RefusedException.future(Reason.UNAVAILABLE, "this release has no such report");
+    var reporter = reporters.get(request.name());
+    return reporter == null
+        ? RefusedException.future(Reason.UNAVAILABLE, "this release has no such report")
+        : reporter.apply(request.details()).thenApplyAsync(NodeReports::encode, executor);
   }
 
   /** The reply of one node; empty if it does not reply in time. */
@@ -127,12 +121,19 @@ public final class NodeReports {
 
   public <T> CompletableFuture<Map<Integer, T>> all(
       Kind<T> kind, Map<String, String> details, long timeoutMs) {
+    return ofEach(
+        status.nodes().stream().map(ClusterStatus.Node::id).toList(), kind, details, timeoutMs);
+  }
+
+  /** As {@link #all}, of some nodes. */
+  public <T> CompletableFuture<Map<Integer, T>> ofEach(
+      List<Integer> nodes, Kind<T> kind, Map<String, String> details, long timeoutMs) {
     Map<Integer, T> found = new ConcurrentSkipListMap<>();
     List<CompletableFuture<?>> replies = new ArrayList<>();
-    for (ClusterStatus.Node node : status.nodes()) {
+    for (int node : nodes) {
       replies.add(
-          of(node.id(), kind, details, timeoutMs)
-              .thenAccept(reply -> reply.ifPresent(one -> found.put(node.id(), one))));
+          of(node, kind, details, timeoutMs)
+              .thenAccept(reply -> reply.ifPresent(one -> found.put(node, one))));
     }
     return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
         .thenApply(done -> found);

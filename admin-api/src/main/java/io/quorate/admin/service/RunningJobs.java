@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.google.gson.reflect.TypeToken;
 import io.quorate.admin.v1.ListJobsRequest;
 import io.quorate.admin.v1.ListJobsResponse;
-import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -14,15 +13,15 @@ import io.quorate.raftqueue.api.stats.LocalConsumers;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /** The unacknowledged messages of a node's clients, which a stop of that node would requeue. */
-public final class RunningJobs {
+public record RunningJobs(Services services) {
 
   private static final int MAX_QUEUES = 100;
   private static final String QUEUES = "queues";
@@ -43,14 +42,6 @@ public final class RunningJobs {
   /** Those of the ids in the detail {@link #QUEUES} whose queues have a consumer at the node. */
   static final NodeReports.Kind<List<Long>> CONSUMED =
       new NodeReports.Kind<>("consumed-queues", new TypeToken<List<Long>>() {});
-
-  private final Services services;
-  private final Broker broker;
-
-  public RunningJobs(Services services) {
-    this.services = services;
-    this.broker = services.broker();
-  }
 
   // ---- the node that has the call
 
@@ -82,7 +73,7 @@ public final class RunningJobs {
    */
   private CompletableFuture<Set<Long>> findConsumedOnlyAt(
       int node, List<InQueue> queues, long timeoutMs) {
-    Set<Long> alone = ConcurrentHashMap.newKeySet();
+    Set<Long> alone = new HashSet<>();
     queues.stream().filter(InQueue::isConsumed).map(InQueue::id).forEach(alone::add);
     if (alone.isEmpty()) {
       return completedFuture(alone);
@@ -90,18 +81,20 @@ public final class RunningJobs {
     List<Long> asked = List.copyOf(alone);
     Map<String, String> details =
         Map.of(QUEUES, asked.stream().map(String::valueOf).collect(Collectors.joining(",")));
-    List<CompletableFuture<?>> replies = new ArrayList<>();
-    for (ClusterStatus.Node other : services.status().nodes()) {
-      if (other.id() != node && other.reachable() && !other.state().isAboutToStop()) {
-        replies.add(
-            services
-                .reports()
-                .of(other.id(), CONSUMED, details, timeoutMs)
-                .thenAccept(consumed -> consumed.orElse(asked).forEach(alone::remove)));
-      }
-    }
-    return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
-        .thenApply(done -> alone);
+    List<Integer> others =
+        services.status().nodes().stream()
+            .filter(
+                other -> other.id() != node && other.reachable() && !other.state().isAboutToStop())
+            .map(ClusterStatus.Node::id)
+            .toList();
+    return services
+        .reports()
+        .ofEach(others, CONSUMED, details, timeoutMs)
+        .thenApply(
+            consumed -> {
+              others.forEach(other -> consumed.getOrDefault(other, asked).forEach(alone::remove));
+              return alone;
+            });
   }
 
   private static ListJobsResponse toResponse(AtNode found, Set<Long> alone) {
@@ -122,11 +115,12 @@ public final class RunningJobs {
 
   AtNode reportJobs() {
     List<InQueue> queues = new ArrayList<>();
-    broker
+    services
+        .broker()
         .localConsumers()
         .forEach(
             (id, own) -> {
-              QueueDefinition queue = own.unacked() == 0 ? null : broker.catalog().queue(id);
+              QueueDefinition queue = own.unacked() == 0 ? null : services.catalog().queue(id);
               if (queue != null && !queue.isStream()) {
                 queues.add(
                     new InQueue(id, queue.vhost(), queue.name(), own.unacked(), own.isAnyActive()));
@@ -144,7 +138,7 @@ public final class RunningJobs {
   }
 
   List<Long> reportConsumed(Map<String, String> details) {
-    Map<Long, LocalConsumers> own = broker.localConsumers();
+    Map<Long, LocalConsumers> own = services.broker().localConsumers();
     return Arrays.stream(details.getOrDefault(QUEUES, "").split(",", -1))
         .map(Long::valueOf)
         .filter(id -> own.containsKey(id) && own.get(id).isAnyActive())

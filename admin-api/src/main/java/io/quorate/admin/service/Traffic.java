@@ -19,32 +19,13 @@ import org.jspecify.annotations.Nullable;
 /** The traffic of virtual hosts and exchanges: each node counts for its own clients. */
 public final class Traffic {
 
-  /** Nodes send it to each other, so no component may be renamed. */
-  public record Count(long total, double perSecond) {
-    public static final Count NONE = new Count(0, 0);
-
-    public static Count of(QueueStats.Traffic traffic) {
-      return new Count(traffic.total(), traffic.perSecond());
-    }
-
-    public Count plus(Count other) {
-      return new Count(total + other.total, perSecond + other.perSecond);
-    }
-  }
-
   /**
-   * As {@link Count}.
+   * Nodes send it to each other, so no component may be renamed, nor one of {@link
+   * QueueStats.Traffic}.
    *
    * @param subject the name of a virtual host, then that of an exchange if it is about one
    */
-  record Counts(List<String> subject, Map<String, Count> byEvent) {
-
-    static Counts of(Map<String, QueueStats.Traffic> read, String... subject) {
-      Map<String, Count> byEvent = new HashMap<>();
-      read.forEach((event, traffic) -> byEvent.put(event, Count.of(traffic)));
-      return new Counts(List.of(subject), byEvent);
-    }
-  }
+  record Counts(List<String> subject, Map<String, QueueStats.Traffic> byEvent) {}
 
   /** The label for deliveries and gets of all kinds together. */
   public static final String DELIVER_GET = "deliver_get";
@@ -56,12 +37,13 @@ public final class Traffic {
           MessageEvent.GET,
           MessageEvent.GET_NO_ACK);
 
-  private final Map<List<String>, Map<String, Count>> sums = new HashMap<>();
+  private final Map<List<String>, Map<String, QueueStats.Traffic>> sums = new HashMap<>();
 
   private Traffic(List<Counts> ofNodes) {
     for (Counts counts : ofNodes) {
-      Map<String, Count> sum = sums.computeIfAbsent(counts.subject(), key -> new HashMap<>());
-      counts.byEvent().forEach((event, count) -> sum.merge(event, count, Count::plus));
+      Map<String, QueueStats.Traffic> sum =
+          sums.computeIfAbsent(counts.subject(), key -> new HashMap<>());
+      counts.byEvent().forEach((event, count) -> sum.merge(event, count, QueueStats.Traffic::plus));
     }
   }
 
@@ -85,7 +67,7 @@ public final class Traffic {
   }
 
   /** By the label of the event; empty without traffic. */
-  public Map<String, Count> of(String... subject) {
+  public Map<String, QueueStats.Traffic> of(String... subject) {
     return sums.getOrDefault(List.of(subject), Map.of());
   }
 
@@ -99,7 +81,7 @@ public final class Traffic {
   }
 
   /** Counts as the field {@code message_stats} has them, without a history. */
-  public static Map<String, Object> describe(Map<String, Count> counts) {
+  public static Map<String, Object> describe(Map<String, QueueStats.Traffic> counts) {
     return describe(counts, (name, count) -> Rate.of(count.perSecond()));
   }
 
@@ -107,7 +89,8 @@ public final class Traffic {
    * @param details makes the field with the rate of a count
    */
   public static Map<String, Object> describe(
-      Map<String, Count> counts, BiFunction<String, Count, Rate> details) {
+      Map<String, QueueStats.Traffic> counts,
+      BiFunction<String, QueueStats.Traffic, Rate> details) {
     Map<String, Object> fields = new TreeMap<>();
     counts.forEach(
         (name, count) -> {
@@ -124,26 +107,27 @@ public final class Traffic {
    */
   static @Nullable Map<String, Object> describeChannels(
       MessageCounts counts, String connection, List<ClientChannel> channels) {
-    Map<String, Count> sums = new HashMap<>();
+    Map<String, QueueStats.Traffic> sums = new HashMap<>();
     long nanoTime = System.nanoTime();
     for (ClientChannel channel : channels) {
       ClientTraffic traffic = counts.clients().ofChannel(connection, channel.number());
       if (traffic != null) {
         traffic
             .read(nanoTime)
-            .forEach((event, one) -> sums.merge(event, Count.of(one), Count::plus));
+            .forEach((event, one) -> sums.merge(event, one, QueueStats.Traffic::plus));
       }
     }
     if (sums.isEmpty()) {
       return null;
     }
-    MessageCounts.OF_VHOSTS.forEach(event -> sums.putIfAbsent(event.label(), Count.NONE));
-    return describe(withDeliverGet(sums, Count::plus));
+    MessageCounts.OF_VHOSTS.forEach(
+        event -> sums.putIfAbsent(event.label(), QueueStats.Traffic.NONE));
+    return describe(withDeliverGet(sums, QueueStats.Traffic::plus));
   }
 
   static List<Counts> countVhosts(MessageCounts counts) {
     List<Counts> all = new ArrayList<>();
-    counts.vhosts().forEach((name, vhost) -> all.add(Counts.of(vhost.read(), name)));
+    counts.vhosts().forEach((name, vhost) -> all.add(new Counts(List.of(name), vhost.read())));
     return all;
   }
 
@@ -157,7 +141,7 @@ public final class Traffic {
             .forEach(
                 (name, exchange) -> {
                   if (only.getOrDefault("exchange", name).equals(name)) {
-                    all.add(Counts.of(exchange.read(), vhost, name));
+                    all.add(new Counts(List.of(vhost, name), exchange.read()));
                   }
                 });
       }

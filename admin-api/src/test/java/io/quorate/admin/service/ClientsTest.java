@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.quorate.admin.definitions.CatalogBroker;
-import io.quorate.admin.service.NodeReports.Reporter;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.cluster.Membership;
@@ -41,25 +40,23 @@ class ClientsTest {
       String json = "[{\"name\":\"n%d\",\"user\":\"shop\"}]".formatted(node);
       List<ConnectionView> connections =
           Json.read(new StringReader(json), NodeReports.CONNECTIONS.type());
-      List<Reporter<?>> reporters = new ArrayList<>();
+      NodeReports reports = new NodeReports(status(node), Runnable::run);
       if (node == 2) { // the first reporter of a kind replies
-        Stream.of(unanswered).forEach(kind -> reporters.add(silent(kind)));
+        Stream.of(unanswered).forEach(kind -> leaveUnanswered(reports, kind));
       }
-      reporters.add(
-          new Reporter<>(NodeReports.CONNECTIONS, details -> completedFuture(connections)));
-      reporters.add(
-          new Reporter<>(
-              NodeReports.CLOSE,
-              details ->
-                  completedFuture(closed.add(details.get("name") + " " + details.get("reason")))));
-      new NodeReports(status(node), Runnable::run).replyWith(reporters);
+      reports.replyTo(NodeReports.CONNECTIONS, details -> completedFuture(connections));
+      reports.replyTo(
+          NodeReports.CLOSE,
+          details ->
+              completedFuture(closed.add(details.get("name") + " " + details.get("reason"))));
+      reports.start();
     }
     return new Clients(
         new CatalogBroker().broker, new NodeReports(status(1), Runnable::run), Runnable::run);
   }
 
-  private static <T> Reporter<T> silent(NodeReports.Kind<T> kind) {
-    return new Reporter<>(kind, details -> new CompletableFuture<>());
+  private static <T> void leaveUnanswered(NodeReports reports, NodeReports.Kind<T> kind) {
+    reports.replyTo(kind, details -> new CompletableFuture<>());
   }
 
   @SuppressWarnings("unchecked")
@@ -127,7 +124,7 @@ class ClientsTest {
     Clients clients = withoutReplyTo();
     ExecutorService stopped = Executors.newSingleThreadExecutor();
     stopped.shutdown();
-    new NodeReports(status(2), stopped).replyWith(List.of());
+    new NodeReports(status(2), stopped).start();
 
     assertThat(close(clients, "n1", 1)).containsExactly("n1");
   }

@@ -15,7 +15,6 @@ import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -142,27 +141,24 @@ public record ClusterConfiguration(Services services, long waitMs) {
 
   private CompletableFuture<ChangeSettingsResponse> change(
       NodeReports.Kind<Outcome> kind, Map<String, String> details, @Nullable Integer only) {
-    Map<Integer, CompletableFuture<Optional<Outcome>>> replies = new LinkedHashMap<>();
-    services.status().nodes().stream()
-        .map(ClusterStatus.Node::id)
-        .filter(node -> only == null || only.equals(node))
-        .forEach(node -> replies.put(node, services.reports().of(node, kind, details, waitMs)));
-    if (replies.isEmpty()) {
+    List<Integer> nodes =
+        services.status().nodes().stream()
+            .map(ClusterStatus.Node::id)
+            .filter(node -> only == null || only.equals(node))
+            .toList();
+    if (nodes.isEmpty()) {
       throw new RefusedException(RefusedException.Reason.NOT_FOUND, "no node " + only);
     }
-    return CompletableFuture.allOf(replies.values().toArray(CompletableFuture<?>[]::new))
+    return services
+        .reports()
+        .ofEach(nodes, kind, details, waitMs)
         .thenApply(
-            done -> {
+            replies -> {
               ChangeSettingsResponse.Builder response = ChangeSettingsResponse.newBuilder();
-              replies.forEach(
-                  (node, reply) -> {
-                    Outcome one = reply.join().orElse(SILENT);
-                    response
-                        .addNodesBuilder()
-                        .setNode(node)
-                        .setDone(one.isDone())
-                        .setText(one.text());
-                  });
+              for (int node : nodes) {
+                Outcome one = replies.getOrDefault(node, SILENT);
+                response.addNodesBuilder().setNode(node).setDone(one.isDone()).setText(one.text());
+              }
               return response.build();
             });
   }

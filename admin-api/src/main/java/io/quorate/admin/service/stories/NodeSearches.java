@@ -17,7 +17,6 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -66,33 +65,28 @@ final class NodeSearches {
   /** Completes with the records of all nodes, each once. */
   synchronized CompletableFuture<Set<MessageRecord>> run(RecordSearch search) {
     Map<String, String> query = Map.of("search", Json.of(search).toString());
-    Set<MessageRecord> found = new HashSet<>();
-    return CompletableFuture.allOf(
-            services.status().nodes().stream()
-                .map(ClusterStatus.Node::id)
-                .filter(node -> !silent.contains(node))
-                .map(
-                    node ->
-                        services
-                            .reports()
-                            .of(node, RECORDS, query, WAIT_MS)
-                            .thenAccept(reply -> add(node, reply, found)))
-                .toArray(CompletableFuture<?>[]::new))
-        .thenApplyAsync(all -> found, services.executor());
+    List<Integer> asked =
+        services.status().nodes().stream()
+            .map(ClusterStatus.Node::id)
+            .filter(node -> !silent.contains(node))
+            .toList();
+    return services
+        .reports()
+        .ofEach(asked, RECORDS, query, WAIT_MS)
+        .thenApplyAsync(replies -> add(asked, replies), services.executor());
   }
 
-  private synchronized void add(int node, Optional<Findings> reply, Set<MessageRecord> found) {
-    if (reply.isEmpty()) {
-      silent.add(node);
-      return;
-    }
-    for (MessageRecord record : reply.get().records()) {
-      found.add(record);
-      nodes.put(record, node);
-    }
-    Coverage coverage = reply.get().coverage();
-    sinceMs.merge(node, coverage.sinceMs(), Math::max);
-    gaps.computeIfAbsent(node, any -> new LinkedHashSet<>()).addAll(coverage.gaps());
+  private synchronized Set<MessageRecord> add(List<Integer> asked, Map<Integer, Findings> replies) {
+    asked.stream().filter(node -> !replies.containsKey(node)).forEach(silent::add);
+    Set<MessageRecord> found = new HashSet<>();
+    replies.forEach(
+        (node, reply) -> {
+          found.addAll(reply.records());
+          reply.records().forEach(record -> nodes.put(record, node));
+          sinceMs.merge(node, reply.coverage().sinceMs(), Math::max);
+          gaps.computeIfAbsent(node, any -> new LinkedHashSet<>()).addAll(reply.coverage().gaps());
+        });
+    return found;
   }
 
   /** The node that has a record; of a replicated one, any. */

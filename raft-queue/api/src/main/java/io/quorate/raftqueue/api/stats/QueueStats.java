@@ -110,6 +110,10 @@ public record QueueStats(
   public record Traffic(long total, double perSecond) {
 
     public static final Traffic NONE = new Traffic(0, 0);
+
+    public Traffic plus(Traffic other) {
+      return new Traffic(total + other.total, perSecond + other.perSecond);
+    }
   }
 
   /**
