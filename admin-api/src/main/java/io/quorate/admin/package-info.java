@@ -1,5 +1,6 @@
 /**
- * Classes that the admin server and the command line share. Depends on no other package of Quorate.
+ * Classes that the packages of the admin server and the command line share. Depends on no other
+ * package of Quorate.
  */
 @NullMarked
 package io.quorate.admin;

@@ -1,7 +1,11 @@
 package io.quorate.admin.definitions;
 
 import com.google.gson.FormattingStyle;
+import com.google.gson.Gson;
+import com.google.gson.JsonElement;
+import com.google.gson.TypeAdapter;
 import com.google.gson.stream.JsonWriter;
+import io.quorate.admin.Json;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
@@ -15,13 +19,9 @@ import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.rights.PasswordHash;
-import io.quorate.raftqueue.api.rights.Permissions;
 import java.io.IOException;
 import java.io.Writer;
-import java.nio.charset.StandardCharsets;
 import java.util.Base64;
-import java.util.Collection;
-import java.util.Date;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +44,8 @@ final class DefinitionsWriter {
   private static final Pattern OPEN_KEY =
       Pattern.compile(
           "(src-|dest-)?(queue|exchange|exchange-key|protocol|delete-after)|ack-mode|upstream");
+
+  private static final TypeAdapter<JsonElement> TREES = new Gson().getAdapter(JsonElement.class);
 
   private final Catalog catalog;
   private final Set<String> components;
@@ -122,8 +124,8 @@ final class DefinitionsWriter {
     for (UserDefinition user : users) {
       out.beginObject().name("name").value(user.name());
       writePassword(hasSecrets ? user.password() : null);
-      writeTexts("tags", new TreeSet<>(user.tags()));
-      writeTable("limits", new TreeMap<>(user.limits()));
+      writeField("tags", new TreeSet<>(user.tags()));
+      writeField("limits", new TreeMap<>(user.limits()));
       out.endObject();
     }
     out.endArray();
@@ -132,10 +134,10 @@ final class DefinitionsWriter {
     for (VhostDefinition one : catalog.vhosts()) {
       out.beginObject().name("name").value(one.name());
       out.name("description").value(one.description());
-      writeTexts("tags", one.tags());
+      writeField("tags", one.tags());
       out.name("metadata").beginObject();
       out.name("description").value(one.description());
-      writeTexts("tags", one.tags());
+      writeField("tags", one.tags());
       if (one.defaultQueueType() != null) {
         out.name("default_queue_type").value(one.defaultQueueType());
       }
@@ -143,7 +145,7 @@ final class DefinitionsWriter {
         out.name(DefinitionsReader.PROTECTED).value(true);
       }
       out.endObject();
-      writeTable("limits", new TreeMap<>(one.limits()));
+      writeField("limits", new TreeMap<>(one.limits()));
       if (one.retryCounts() != RetryCounts.ALL) {
         out.name(VhostItem.RETRY_COUNTS).value(one.retryCounts().label());
       }
@@ -153,32 +155,23 @@ final class DefinitionsWriter {
 
     out.name("permissions").beginArray();
     for (UserDefinition user : users) {
-      for (Map.Entry<String, Permissions> granted : new TreeMap<>(user.permissions()).entrySet()) {
-        out.beginObject().name("user").value(user.name()).name("vhost").value(granted.getKey());
-        out.name("configure").value(granted.getValue().configure().toString());
-        out.name("write").value(granted.getValue().write().toString());
-        out.name("read").value(granted.getValue().read().toString()).endObject();
+      for (PermissionItem.PermissionsView granted : PermissionItem.permissionsOf(user)) {
+        writeValue(granted);
       }
     }
     out.endArray();
 
     out.name("topic_permissions").beginArray();
     for (UserDefinition user : users) {
-      for (String in : user.vhosts()) {
-        for (Map.Entry<String, Permissions.TopicPermissions> topic :
-            new TreeMap<>(user.topics(in)).entrySet()) {
-          out.beginObject().name("user").value(user.name()).name("vhost").value(in);
-          out.name("exchange").value(topic.getKey());
-          out.name("write").value(topic.getValue().write());
-          out.name("read").value(topic.getValue().read()).endObject();
-        }
+      for (PermissionItem.TopicPermissionsView topic : PermissionItem.topicsOf(user)) {
+        writeValue(topic);
       }
     }
     out.endArray();
     out.name("global_parameters").beginArray();
     for (Map.Entry<String, Object> global : new GlobalParameters(catalog).all().entrySet()) {
-      out.beginObject().name("name").value(global.getKey()).name("value");
-      writeValue(shown(global.getValue()));
+      out.beginObject().name("name").value(global.getKey());
+      writeField("value", shown(global.getValue()));
       out.endObject();
     }
     out.endArray();
@@ -220,7 +213,7 @@ final class DefinitionsWriter {
         out.beginObject();
         writeVhost(one.name());
         out.name("component").value(DefinitionsReader.VHOST_LIMITS).name("name").value("limits");
-        writeTable("value", new TreeMap<>(one.limits()));
+        writeField("value", new TreeMap<>(one.limits()));
         out.endObject();
       }
     }
@@ -246,8 +239,7 @@ final class DefinitionsWriter {
     out.beginObject();
     writeVhost(parameter.vhost());
     out.name("component").value(parameter.component()).name("name").value(parameter.name());
-    out.name("value");
-    writeValue(shown(parameter.value()));
+    writeField("value", shown(parameter.value()));
     if (parameter.isPaused()) {
       out.name(ParametersReader.PAUSED).value(true);
     }
@@ -293,7 +285,7 @@ final class DefinitionsWriter {
 
   private void writeBody(PolicyDefinition policy) throws IOException {
     out.name("pattern").value(policy.pattern()).name("apply-to").value(policy.appliesTo());
-    writeTable("definition", policy.settings());
+    writeField("definition", policy.settings());
     out.name("priority").value(policy.priority());
   }
 
@@ -308,7 +300,7 @@ final class DefinitionsWriter {
         out.name("name").value(queue.name());
         out.name("type").value(queue.type());
         out.name("durable").value(queue.durable()).name("auto_delete").value(queue.autoDelete());
-        writeTable("arguments", queue.arguments());
+        writeField("arguments", queue.arguments());
         out.endObject();
       }
     }
@@ -337,7 +329,7 @@ final class DefinitionsWriter {
     out.name("name").value(exchange.name()).name("type").value(exchange.type());
     out.name("durable").value(exchange.durable()).name("auto_delete").value(exchange.autoDelete());
     out.name("internal").value(exchange.internal());
-    writeTable("arguments", exchange.arguments());
+    writeField("arguments", exchange.arguments());
     out.endObject();
   }
 
@@ -347,7 +339,7 @@ final class DefinitionsWriter {
     out.name("destination").value(binding.destination());
     out.name("destination_type").value(binding.toQueue() ? "queue" : "exchange");
     out.name("routing_key").value(binding.routingKey());
-    writeTable("arguments", binding.arguments());
+    writeField("arguments", binding.arguments());
     out.endObject();
   }
 
@@ -359,42 +351,12 @@ final class DefinitionsWriter {
     }
   }
 
-  private void writeTexts(String name, Collection<String> texts) throws IOException {
+  private void writeField(String name, @Nullable Object value) throws IOException {
     out.name(name);
-    writeValue(texts);
-  }
-
-  private void writeTable(String name, Map<String, ?> table) throws IOException {
-    out.name(name);
-    writeValue(table);
+    writeValue(value);
   }
 
   private void writeValue(@Nullable Object value) throws IOException {
-    if (value instanceof Map<?, ?> table) {
-      out.beginObject();
-      for (Map.Entry<?, ?> field : table.entrySet()) {
-        out.name(String.valueOf(field.getKey()));
-        writeValue(field.getValue());
-      }
-      out.endObject();
-    } else if (value instanceof Collection<?> values) {
-      out.beginArray();
-      for (Object one : values) {
-        writeValue(one);
-      }
-      out.endArray();
-    } else if (value instanceof Boolean flag) {
-      out.value(flag);
-    } else if (value instanceof Number number && Double.isFinite(number.doubleValue())) {
-      out.value(number);
-    } else if (value instanceof Date date) {
-      out.value(date.getTime() / 1000);
-    } else if (value instanceof byte[] bytes) {
-      out.value(new String(bytes, StandardCharsets.UTF_8));
-    } else if (value == null) {
-      out.nullValue();
-    } else {
-      out.value(value.toString());
-    }
+    TREES.write(out, Json.of(value));
   }
 }

@@ -6,8 +6,8 @@ import static io.quorate.raftqueue.api.admin.Bridges.FEDERATION;
 import static io.quorate.raftqueue.api.admin.Bridges.SHOVEL;
 
 import com.google.gson.JsonPrimitive;
+import io.quorate.admin.Json;
 import io.quorate.admin.definitions.JsonItem;
-import io.quorate.admin.service.Json;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.admin.Bridges.State;

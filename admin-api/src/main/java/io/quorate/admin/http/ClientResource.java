@@ -1,10 +1,10 @@
 package io.quorate.admin.http;
 
+import io.quorate.admin.Json;
 import io.quorate.admin.service.ChannelView;
 import io.quorate.admin.service.Clients;
 import io.quorate.admin.service.ConnectionView;
 import io.quorate.admin.service.ConsumerView;
-import io.quorate.admin.service.Json;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import java.util.List;

@@ -3,9 +3,9 @@ package io.quorate.admin.http;
 import static io.quorate.admin.definitions.GlobalParameters.CLUSTER_NAME;
 
 import com.google.gson.JsonElement;
+import io.quorate.admin.Json;
 import io.quorate.admin.definitions.GlobalParameters;
 import io.quorate.admin.http.Endpoint.Schema;
-import io.quorate.admin.service.Json;
 import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;

@@ -1,8 +1,8 @@
 package io.quorate.admin.http;
 
 import com.google.gson.JsonObject;
+import io.quorate.admin.Json;
 import io.quorate.admin.http.Endpoint.Schema;
-import io.quorate.admin.service.Json;
 import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;

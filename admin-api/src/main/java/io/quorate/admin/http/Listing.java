@@ -3,7 +3,7 @@ package io.quorate.admin.http;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
-import io.quorate.admin.service.Json;
+import io.quorate.admin.Json;
 import io.quorate.raftqueue.pattern.NamePattern;
 import java.util.ArrayList;
 import java.util.Comparator;

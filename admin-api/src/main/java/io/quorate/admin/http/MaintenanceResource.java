@@ -1,9 +1,9 @@
 package io.quorate.admin.http;
 
 import io.quorate.admin.EnumNames;
+import io.quorate.admin.Json;
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.service.ClusterSummary;
-import io.quorate.admin.service.Json;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.Disk;

@@ -1,10 +1,10 @@
 package io.quorate.admin.http;
 
 import com.google.protobuf.ByteString;
+import io.quorate.admin.Json;
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.AdminSettings;
-import io.quorate.admin.service.Json;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.message.v1.Delivery;

@@ -1,6 +1,6 @@
 package io.quorate.admin.http;
 
-import io.quorate.admin.service.Json;
+import io.quorate.admin.Json;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.NodeUsage;
 import io.quorate.admin.service.Operation;

@@ -4,26 +4,21 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.quorate.admin.definitions.CatalogChanges;
 import io.quorate.admin.definitions.PermissionItem;
+import io.quorate.admin.definitions.PermissionItem.PermissionsView;
+import io.quorate.admin.definitions.PermissionItem.TopicPermissionsView;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.rights.Permissions;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** The permissions and topic permissions of users in virtual hosts. */
 record PermissionResource(Services services) implements Routes.Resource {
-
-  record PermissionsView(String user, String vhost, String configure, String write, String read) {}
-
-  record TopicPermissionsView(
-      String user, String vhost, String exchange, String write, String read) {}
 
   private static final String NOT_FOUND = "permissions_not_found";
 
@@ -88,21 +83,10 @@ record PermissionResource(Services services) implements Routes.Resource {
   }
 
   private static List<PermissionsView> list(Call call, List<UserDefinition> users) {
-    List<PermissionsView> all = new ArrayList<>();
-    for (UserDefinition user : users) {
-      new TreeMap<>(user.permissions())
-          .forEach((vhost, granted) -> all.add(describe(user, vhost, granted)));
-    }
-    return all.stream().filter(one -> call.matches("vhost", one.vhost())).toList();
-  }
-
-  private static PermissionsView describe(UserDefinition user, String vhost, Permissions granted) {
-    return new PermissionsView(
-        user.name(),
-        vhost,
-        granted.configure().toString(),
-        granted.write().toString(),
-        granted.read().toString());
+    return users.stream()
+        .flatMap(user -> PermissionItem.permissionsOf(user).stream())
+        .filter(one -> call.matches("vhost", one.vhost()))
+        .toList();
   }
 
   private static @Nullable PermissionsView granted(Call call) {
@@ -111,18 +95,8 @@ record PermissionResource(Services services) implements Routes.Resource {
   }
 
   private static List<TopicPermissionsView> topics(Call call, List<UserDefinition> users) {
-    List<TopicPermissionsView> all = new ArrayList<>();
-    for (UserDefinition user : users) {
-      for (String vhost : user.vhosts()) {
-        new TreeMap<>(user.topics(vhost))
-            .forEach(
-                (exchange, topic) ->
-                    all.add(
-                        new TopicPermissionsView(
-                            user.name(), vhost, exchange, topic.write(), topic.read())));
-      }
-    }
-    return all.stream()
+    return users.stream()
+        .flatMap(user -> PermissionItem.topicsOf(user).stream())
         .filter(
             one -> call.matches("vhost", one.vhost()) && call.matches("exchange", one.exchange()))
         .toList();

@@ -1,9 +1,9 @@
 package io.quorate.admin.http;
 
 import com.google.gson.annotations.SerializedName;
+import io.quorate.admin.Json;
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.definitions.PolicyItem;
-import io.quorate.admin.service.Json;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.PolicyChanges;
 import io.quorate.admin.service.Services;

@@ -2,7 +2,7 @@ package io.quorate.admin.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.quorate.admin.service.Json;
+import io.quorate.admin.Json;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import java.net.URLDecoder;
 import java.net.URLEncoder;

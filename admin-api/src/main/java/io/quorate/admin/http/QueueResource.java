@@ -3,11 +3,11 @@ package io.quorate.admin.http;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.gson.JsonElement;
+import io.quorate.admin.Json;
 import io.quorate.admin.definitions.QueueItem;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.BulkyCalls;
 import io.quorate.admin.service.ConsumerView;
-import io.quorate.admin.service.Json;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.QueueFilter;
 import io.quorate.admin.service.QueueStatsCollector;

@@ -1,6 +1,6 @@
 package io.quorate.admin.http;
 
-import io.quorate.admin.service.Json;
+import io.quorate.admin.Json;
 import io.quorate.admin.service.QueueStatsCollector;
 import io.quorate.admin.service.Rate;
 import io.quorate.admin.service.Services;

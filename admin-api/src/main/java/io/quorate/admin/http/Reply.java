@@ -2,7 +2,7 @@ package io.quorate.admin.http;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import io.quorate.admin.service.Json;
+import io.quorate.admin.Json;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

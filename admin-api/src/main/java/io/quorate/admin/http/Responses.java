@@ -1,8 +1,8 @@
 package io.quorate.admin.http;
 
 import com.google.gson.JsonObject;
+import io.quorate.admin.Json;
 import io.quorate.admin.service.CallMemory;
-import io.quorate.admin.service.Json;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.memory.MemoryBudget;
 import io.vertx.core.Context;

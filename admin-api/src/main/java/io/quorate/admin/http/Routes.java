@@ -3,10 +3,10 @@ package io.quorate.admin.http;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.gson.JsonObject;
+import io.quorate.admin.Json;
 import io.quorate.admin.http.Endpoint.Action;
 import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.BulkyCalls;
-import io.quorate.admin.service.Json;
 import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.MigrationControl;
 import io.quorate.admin.service.Operation;

@@ -2,8 +2,8 @@ package io.quorate.admin.http;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.quorate.admin.Json;
 import io.quorate.admin.http.Endpoint.Schema;
-import io.quorate.admin.service.Json;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.trash.TrashOperations;

@@ -1,9 +1,9 @@
 package io.quorate.admin.http;
 
+import io.quorate.admin.Json;
 import io.quorate.admin.definitions.VhostItem;
 import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.Accounts;
-import io.quorate.admin.service.Json;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.trash.Undo;

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.gson.reflect.TypeToken;
 import com.google.protobuf.ByteString;
+import io.quorate.admin.Json;
 import io.quorate.admin.service.StreamClients.StreamConsumerView;
 import io.quorate.admin.service.StreamClients.StreamPublisherView;
 import io.quorate.raftqueue.api.admin.ClusterStatus;

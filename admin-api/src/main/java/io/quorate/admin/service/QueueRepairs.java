@@ -1,5 +1,6 @@
 package io.quorate.admin.service;
 
+import io.quorate.admin.Json;
 import io.quorate.raftqueue.api.access.AuditLog;
 import io.quorate.raftqueue.api.access.ExclusiveAccess;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;

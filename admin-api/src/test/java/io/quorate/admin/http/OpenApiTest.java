@@ -8,7 +8,7 @@ import com.google.gson.JsonObject;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Internal;
 import com.google.protobuf.Message;
-import io.quorate.admin.service.Json;
+import io.quorate.admin.Json;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Right;
 import io.vertx.core.http.HttpMethod;

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.admin.Json;
 import io.quorate.admin.service.BulkyCalls;
 import io.quorate.admin.service.CallMemory;
-import io.quorate.admin.service.Json;
 import io.quorate.raftqueue.api.memory.MemoryBudget;
 import io.vertx.ext.web.Router;
 import java.net.Socket;

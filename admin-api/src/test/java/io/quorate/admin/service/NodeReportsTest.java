@@ -3,6 +3,7 @@ package io.quorate.admin.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
+import io.quorate.admin.Json;
 import java.io.StringReader;
 import org.junit.jupiter.api.Test;
 

@@ -1,7 +1,7 @@
 package io.quorate.admin.service.stories;
 
 import com.google.gson.reflect.TypeToken;
-import io.quorate.admin.service.Json;
+import io.quorate.admin.Json;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.admin.ClusterStatus;

@@ -2,7 +2,7 @@ package io.quorate.admin.service.trash;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.quorate.admin.service.Json;
+import io.quorate.admin.Json;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;

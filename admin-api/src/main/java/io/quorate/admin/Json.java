@@ -1,4 +1,4 @@
-package io.quorate.admin.service;
+package io.quorate.admin;
 
 import com.google.gson.FieldNamingPolicy;
 import com.google.gson.Gson;
@@ -14,7 +14,6 @@ import com.google.gson.reflect.TypeToken;
 import com.google.gson.stream.JsonReader;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import io.quorate.admin.MessageJson;
 import java.io.IOException;
 import java.io.Reader;
 import java.lang.annotation.ElementType;
