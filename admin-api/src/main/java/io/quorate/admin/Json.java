@@ -46,7 +46,9 @@ public final class Json {
   @Target(ElementType.RECORD_COMPONENT)
   public @interface Inline {}
 
-  /** Marks a list of records or messages, of which the HTTP API shows only these fields. */
+  /**
+   * Marks a record or a message, or a list of them, of which the HTTP API shows only these fields.
+   */
   @Retention(RetentionPolicy.RUNTIME)
   @Target(ElementType.RECORD_COMPONENT)
   public @interface Only {
@@ -157,7 +159,7 @@ public final class Json {
             field.name(),
             of(items.stream().map(item -> select(fieldsOf(item), only.value())).toList()));
       } else if (value != null) {
-        object.add(field.name(), of(value));
+        object.add(field.name(), only == null ? of(value) : select(fieldsOf(value), only.value()));
       }
     }
     return object;

@@ -1,5 +1,7 @@
 package io.quorate.admin.grpc;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.quorate.admin.definitions.CatalogChanges;
 import io.quorate.admin.definitions.UserItem;
 import io.quorate.admin.grpc.Replies.Call;
@@ -13,9 +15,7 @@ import io.quorate.admin.v1.DeleteUserRequest;
 import io.quorate.admin.v1.DeleteUserResponse;
 import io.quorate.admin.v1.DeleteVhostRequest;
 import io.quorate.admin.v1.DeleteVhostResponse;
-import io.quorate.admin.v1.ListUsersRequest;
 import io.quorate.admin.v1.ListUsersResponse;
-import io.quorate.admin.v1.ListVhostsRequest;
 import io.quorate.admin.v1.ListVhostsResponse;
 import io.quorate.admin.v1.PutUserRequest;
 import io.quorate.admin.v1.PutUserResponse;
@@ -63,21 +63,21 @@ final class AccessServiceImpl implements Methods.Service {
   @Override
   public Methods bind(Replies replies) {
     return new Methods(AccessServiceGrpc.getServiceDescriptor(), replies)
-        .add(AccessServiceGrpc.getListUsersMethod(), this::listUsers)
+        .add(
+            AccessServiceGrpc.getListUsersMethod(),
+            (request, call) -> broker.refreshCatalog().thenApply(refreshed -> users()))
         .add(AccessServiceGrpc.getPutUserMethod(), this::putUser)
         .add(AccessServiceGrpc.getDeleteUserMethod(), this::deleteUser)
         .addEmpty(AccessServiceGrpc.getSetPermissionsMethod(), this::setPermissions)
         .addEmpty(AccessServiceGrpc.getDeletePermissionsMethod(), this::deletePermissions)
-        .add(AccessServiceGrpc.getListVhostsMethod(), this::listVhosts)
+        .add(
+            AccessServiceGrpc.getListVhostsMethod(),
+            (request, call) -> completedFuture(vhosts(call)))
         .add(AccessServiceGrpc.getPutVhostMethod(), this::putVhost)
         .add(AccessServiceGrpc.getDeleteVhostMethod(), this::deleteVhost);
   }
 
   // ---- users
-
-  private CompletableFuture<ListUsersResponse> listUsers(ListUsersRequest request, Call call) {
-    return broker.refreshCatalog().thenApply(refreshed -> users());
-  }
 
   private ListUsersResponse users() {
     ListUsersResponse.Builder response = ListUsersResponse.newBuilder();
@@ -251,10 +251,6 @@ final class AccessServiceImpl implements Methods.Service {
 
   // ---- virtual hosts
 
-  private CompletableFuture<ListVhostsResponse> listVhosts(ListVhostsRequest request, Call call) {
-    return CompletableFuture.completedFuture(vhosts(call));
-  }
-
   private ListVhostsResponse vhosts(Call call) {
     ListVhostsResponse.Builder response = ListVhostsResponse.newBuilder();
     services
@@ -354,7 +350,7 @@ final class AccessServiceImpl implements Methods.Service {
   }
 
   private static DeleteVhostResponse withUndo(
-      DeleteVhostResponse.Builder response, Undo.OfVhost undo) {
+      DeleteVhostResponse.Builder response, Undo.VhostUndo undo) {
     return response.setTrashEntries(undo.entries().size()).setUndoObstacle(undo.obstacle()).build();
   }
 

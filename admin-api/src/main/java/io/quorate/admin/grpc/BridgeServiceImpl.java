@@ -7,7 +7,6 @@ import io.quorate.admin.service.BridgeOperations;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.Bridge;
-import io.quorate.admin.v1.BridgeAction;
 import io.quorate.admin.v1.BridgeServiceGrpc;
 import io.quorate.admin.v1.ControlBridgeRequest;
 import io.quorate.admin.v1.DeleteParameterRequest;
@@ -104,14 +103,11 @@ final class BridgeServiceImpl implements Methods.Service {
   }
 
   private CompletableFuture<?> controlBridge(ControlBridgeRequest request, Call call) {
-    return control(call.user(), request.getParameter(), request.getAction());
-  }
-
-  private CompletableFuture<Void> control(
-      UserDefinition user, ParameterName key, BridgeAction action) {
+    UserDefinition user = call.user();
+    ParameterName key = request.getParameter();
     String vhost = Replies.vhost(key.getVhost());
     String component = key.getComponent();
-    return switch (action) {
+    return switch (request.getAction()) {
       case BRIDGE_ACTION_PAUSE -> bridges.setPaused(user, vhost, component, key.getName(), true);
       case BRIDGE_ACTION_RESUME -> bridges.setPaused(user, vhost, component, key.getName(), false);
       case BRIDGE_ACTION_RESTART -> bridges.restart(user, vhost, component, key.getName());

@@ -1,12 +1,13 @@
 package io.quorate.admin.grpc;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.quorate.admin.Protos;
 import io.quorate.admin.grpc.Replies.Call;
 import io.quorate.admin.service.PolicyChanges;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.DeletePolicyRequest;
 import io.quorate.admin.v1.DeletePolicyResponse;
-import io.quorate.admin.v1.ListPoliciesRequest;
 import io.quorate.admin.v1.ListPoliciesResponse;
 import io.quorate.admin.v1.Policy;
 import io.quorate.admin.v1.PolicyServiceGrpc;
@@ -38,14 +39,11 @@ final class PolicyServiceImpl implements Methods.Service {
   @Override
   public Methods bind(Replies replies) {
     return new Methods(PolicyServiceGrpc.getServiceDescriptor(), replies)
-        .add(PolicyServiceGrpc.getListPoliciesMethod(), this::listPolicies)
+        .add(
+            PolicyServiceGrpc.getListPoliciesMethod(),
+            (request, call) -> completedFuture(list(call)))
         .add(PolicyServiceGrpc.getSetPolicyMethod(), this::setPolicy)
         .add(PolicyServiceGrpc.getDeletePolicyMethod(), this::deletePolicy);
-  }
-
-  private CompletableFuture<ListPoliciesResponse> listPolicies(
-      ListPoliciesRequest request, Call call) {
-    return CompletableFuture.completedFuture(list(call));
   }
 
   private ListPoliciesResponse list(Call call) {

@@ -5,6 +5,7 @@ import io.quorate.admin.Protos;
 import io.quorate.admin.Structs;
 import io.quorate.admin.grpc.Replies.Call;
 import io.quorate.admin.service.QueueFilter;
+import io.quorate.admin.service.QueueMoves;
 import io.quorate.admin.service.QueueRepairs;
 import io.quorate.admin.service.QueueStatsCollector;
 import io.quorate.admin.service.Right;
@@ -198,7 +199,7 @@ final class QueueServiceImpl implements Methods.Service {
 
   private CompletableFuture<MoveQueueResponse> moveQueue(MoveQueueRequest request, Call call) {
     return find(call.user(), Replies.vhost(request.getVhost()), request.getName())
-        .thenCompose(queue -> services.moves().change(queue, request, call.statsMs()));
+        .thenCompose(queue -> new QueueMoves(services).change(queue, request, call.statsMs()));
   }
 
   private CompletableFuture<DeleteQueueResponse> deleteQueue(

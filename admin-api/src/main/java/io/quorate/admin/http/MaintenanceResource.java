@@ -5,6 +5,7 @@ import io.quorate.admin.Json;
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.service.ClusterSummary;
 import io.quorate.admin.service.Operation;
+import io.quorate.admin.service.QueueMoves;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.Disk;
 import io.quorate.admin.v1.GetStatusResponse;
@@ -168,7 +169,8 @@ record MaintenanceResource(Services services) implements Routes.Resource {
     String vhost = call.vhost();
     String name = call.path("name");
     return call.find(() -> services.catalog().queue(vhost, name), "no queue '" + name + "'")
-        .thenCompose(queue -> services.moves().change(queue, request.build(), call.statsMs()));
+        .thenCompose(
+            queue -> new QueueMoves(services).change(queue, request.build(), call.statsMs()));
   }
 
   private static int integer(Call call, String name) {

@@ -17,9 +17,14 @@ import java.util.stream.Stream;
 /** Which queues a message or a policy would reach. Changes nothing. */
 final class PreviewResource implements Routes.Resource {
 
-  record RouteView(List<String> queues, int queueCount) {}
+  record RouteView(List<String> queues, int queueCount) {
 
-  record MatchesView(List<String> queues, int queueCount) {}
+    static RouteView of(List<QueueDefinition> found) {
+      return new RouteView(
+          found.stream().map(QueueDefinition::name).sorted().limit(MAX_NAMES).toList(),
+          found.size());
+    }
+  }
 
   /** Names in a reply; the reply has the count of all. */
   private static final int MAX_NAMES = 100;
@@ -39,7 +44,8 @@ final class PreviewResource implements Routes.Resource {
             Operation.PREVIEW_POLICY,
             "the queues that a policy would apply to")
         .query("pattern string", "apply-to string")
-        .one(MatchesView.class, PreviewResource::matches);
+        .publishedAs("Matches")
+        .one(RouteView.class, PreviewResource::matches);
   }
 
   private static CompletableFuture<RouteView> route(Call call) {
@@ -50,14 +56,12 @@ final class PreviewResource implements Routes.Resource {
     return call.find(
             () -> call.catalog().route(call.vhost(), exchange, key, message), "exchange_not_found")
         .thenApply(
-            queues -> {
-              List<QueueDefinition> found =
-                  queues.stream()
-                      .distinct()
-                      .flatMap(queue -> Stream.ofNullable(call.catalog().queue(queue.id())))
-                      .toList();
-              return new RouteView(names(found), found.size());
-            });
+            queues ->
+                RouteView.of(
+                    queues.stream()
+                        .distinct()
+                        .flatMap(queue -> Stream.ofNullable(call.catalog().queue(queue.id())))
+                        .toList()));
   }
 
   private static Map<String, Object> headers(Call call) {
@@ -69,7 +73,7 @@ final class PreviewResource implements Routes.Resource {
     }
   }
 
-  private static MatchesView matches(Call call) {
+  private static RouteView matches(Call call) {
     String pattern = call.query("pattern");
     String problem = NamePattern.problem(pattern);
     problem = problem == null ? PolicyPatternCost.problem(pattern) : problem;
@@ -78,11 +82,6 @@ final class PreviewResource implements Routes.Resource {
     }
     String appliesTo = call.query().getOrDefault("apply-to", "all");
     var policy = new PolicyDefinition(call.vhost(), "", false, pattern, appliesTo, 0, Map.of());
-    List<QueueDefinition> found = call.catalog().queuesOf(policy);
-    return new MatchesView(names(found), found.size());
-  }
-
-  private static List<String> names(List<QueueDefinition> queues) {
-    return queues.stream().map(QueueDefinition::name).sorted().limit(MAX_NAMES).toList();
+    return RouteView.of(call.catalog().queuesOf(policy));
   }
 }

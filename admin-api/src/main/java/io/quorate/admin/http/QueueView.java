@@ -62,7 +62,15 @@ record QueueView(
     @Json.Inline @Nullable Storage storage,
     @Json.Inline @Nullable Offsets stream,
     Map<String, Object> messageStats,
-    Dropped dropped,
+    @Json.Only({
+          "expired",
+          "over_length",
+          "over_delivery_limit",
+          "refused",
+          "dead_lettered",
+          "replaced"
+        })
+        QueueStats.Dropped dropped,
     @Nullable String policy,
     @Nullable String operatorPolicy,
     Map<String, Object> effectivePolicyDefinition,
@@ -107,14 +115,6 @@ record QueueView(
       return buckets.isEmpty() ? null : buckets;
     }
   }
-
-  record Dropped(
-      long expired,
-      long overLength,
-      long overDeliveryLimit,
-      long refused,
-      long deadLettered,
-      long replaced) {}
 
   /** Times are in milliseconds since 1970, and 0 in an empty stream. */
   record Offsets(
@@ -164,7 +164,7 @@ record QueueView(
     QueueView describe(QueueStatsCollector.Figures figures) {
       QueueDefinition queue = figures.queue();
       QueueStats stats = figures.stats() == null ? QueueStats.EMPTY : figures.stats();
-      QueueStats.Dropped lost = stats.dropped();
+
       String node = figures.leader() == null ? "" : nodes.getOrDefault(figures.leader(), "");
       PolicyDefinition policy = services.catalog().policy(queue, false);
       PolicyDefinition operatorPolicy = services.catalog().policy(queue, true);
@@ -198,13 +198,7 @@ record QueueView(
           storage(queue, stats),
           Offsets.of(figures.stream()),
           MessageStats.describe(MessageStats.ofQueue(stats), rates, series),
-          new Dropped(
-              lost.expired(),
-              lost.overLength(),
-              lost.overDeliveryLimit(),
-              lost.refused(),
-              lost.deadLettered(),
-              lost.replaced()),
+          stats.dropped(),
           policy == null ? null : policy.name(),
           operatorPolicy == null ? null : operatorPolicy.name(),
           QueueArgument.effectivePolicy(policy, operatorPolicy),

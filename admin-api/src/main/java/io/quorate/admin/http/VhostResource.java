@@ -43,9 +43,6 @@ record VhostResource(Services services) implements Routes.Resource {
   /** Of a virtual host or of a user. */
   record LimitsView(@Nullable String vhost, @Nullable String user, Map<String, Long> value) {}
 
-  /** See {@link Undo.OfVhost}. */
-  record VhostUndoView(List<String> entries, String obstacle) {}
-
   @Override
   public void addTo(Routes routes) {
     routes
@@ -76,7 +73,7 @@ record VhostResource(Services services) implements Routes.Resource {
             Operation.DELETE_VHOST,
             "deletes a virtual host with all that is in it")
         .query(TrashResource.FOREVER, TrashResource.OFFER_UNDO)
-        .reply(Map.of(204, Schema.NONE, 200, Schema.of(VhostUndoView.class)), this::delete);
+        .reply(Map.of(204, Schema.NONE, 200, Schema.of(Undo.VhostUndo.class)), this::delete);
     String protection = "/vhosts/:vhost/deletion/protection";
     routes
         .post(protection, Operation.PUT_VHOST, "protects a virtual host from deletion")
@@ -167,7 +164,7 @@ record VhostResource(Services services) implements Routes.Resource {
       return CompletableFuture.completedFuture(Reply.NO_CONTENT);
     }
     return Undo.findOfVhost(services.broker().trash(), deleted, call.statsMs())
-        .thenApply(undo -> Reply.ok(new VhostUndoView(undo.entries(), undo.obstacle())));
+        .thenApply(Reply::ok);
   }
 
   private CompletableFuture<?> protect(Call call, boolean isProtected) {

@@ -66,9 +66,14 @@ public record ConsumerView(
     }
 
     static ChannelDetails of(String node, ClientConnection connection, ClientChannel channel) {
+      return of(ChannelView.nameOf(connection, channel), channel.number(), node, connection);
+    }
+
+    private static ChannelDetails of(
+        String name, int number, String node, ClientConnection connection) {
       return new ChannelDetails(
-          ChannelView.nameOf(connection, channel),
-          channel.number(),
+          name,
+          number,
           connection.user(),
           node,
           connection.name(),
@@ -115,15 +120,7 @@ public record ConsumerView(
         0,
         arguments,
         new QueueName(subscription.stream(), connection.vhost()),
-        new ChannelDetails(
-            connection.name(),
-            0,
-            connection.user(),
-            nodeName,
-            connection.name(),
-            connection.clientProperties().get("connection_name"),
-            connection.peerHost(),
-            connection.peerPort()));
+        ChannelDetails.of(connection.name(), 0, nodeName, connection));
   }
 
   /**

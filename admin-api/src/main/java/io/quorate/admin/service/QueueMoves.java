@@ -13,15 +13,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Starts and cancels the moves of queues between shards. The catalog has the rules. */
-public final class QueueMoves {
+public record QueueMoves(Services services) {
 
   private static final String REASON = "an operator has asked for it";
-
-  private final Services services;
-
-  QueueMoves(Services services) {
-    this.services = services;
-  }
 
   /**
    * Completes when the catalog has the change, not when the queue has arrived.

@@ -119,10 +119,7 @@ public record QueueRepairs(Services services, UserDefinition user, String vhost,
 
   private CompletableFuture<QueueDefinition> find(String ofStream) {
     return services
-        .broker()
-        .find(
-            () -> services.catalog().queue(vhost, name),
-            () -> RefusedException.noQueue(name, vhost))
+        .findQueue(vhost, name)
         .thenApply(
             queue -> {
               require(

@@ -17,6 +17,7 @@ import io.quorate.raftqueue.api.message.Messages;
 import io.quorate.raftqueue.api.problems.QueueProblems;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
@@ -89,10 +90,6 @@ public record Services(
     return broker.catalog();
   }
 
-  public QueueMoves moves() {
-    return new QueueMoves(this);
-  }
-
   public CatalogChanges changes() {
     return definitions.changes();
   }
@@ -118,6 +115,12 @@ public record Services(
       throw Right.refuseVhost(user, vhost);
     }
     return access;
+  }
+
+  /** Looks again in the latest catalog before it fails with NOT_FOUND. */
+  public CompletableFuture<QueueDefinition> findQueue(String vhost, String name) {
+    return broker.find(
+        () -> catalog().queue(vhost, name), () -> RefusedException.noQueue(name, vhost));
   }
 
   public StreamOperations stream(UserDefinition user, String vhost, String name) {

@@ -300,12 +300,7 @@ public record StreamOperations(Services services, UserDefinition user, String vh
   }
 
   private CompletableFuture<QueueDefinition> find() {
-    return services
-        .broker()
-        .find(
-            () -> services.catalog().queue(vhost, name),
-            () -> RefusedException.noQueue(name, vhost))
-        .thenApply(StreamOperations::requireStream);
+    return services.findQueue(vhost, name).thenApply(StreamOperations::requireStream);
   }
 
   private CompletableFuture<QueueDefinition> readable() {

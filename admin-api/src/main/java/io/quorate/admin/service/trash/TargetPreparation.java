@@ -97,9 +97,7 @@ final class TargetPreparation {
   private CompletableFuture<QueueDefinition> declare() {
     return operations()
         .putQueue(new NewQueue(name, true, false, old.autoDelete(), old.arguments()))
-        .thenCompose(
-            isNew ->
-                services.broker().find(this::existing, () -> RefusedException.noQueue(name, vhost)))
+        .thenCompose(isNew -> services.findQueue(vhost, name))
         .thenApply(this::requireFit);
   }
 

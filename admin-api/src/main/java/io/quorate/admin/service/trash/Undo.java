@@ -94,10 +94,10 @@ public final class Undo {
    * @param entries the ids of those that it has left in the trash
    * @param obstacle why not all of its messages can return; else empty
    */
-  public record OfVhost(List<String> entries, String obstacle) {}
+  public record VhostUndo(List<String> entries, String obstacle) {}
 
   /** What to expect if a virtual host with these queues is deleted. */
-  public static OfVhost ofVhostPlan(Trash trash, List<QueueStatsCollector.Figures> queues) {
+  public static VhostUndo ofVhostPlan(Trash trash, List<QueueStatsCollector.Figures> queues) {
     List<Trash.Size> sizes = new ArrayList<>();
     String obstacle = "";
     for (QueueStatsCollector.Figures one : queues) {
@@ -111,11 +111,11 @@ public final class Undo {
         }
       }
     }
-    return new OfVhost(List.of(), Objects.requireNonNullElse(trash.whyNoRoom(sizes), obstacle));
+    return new VhostUndo(List.of(), Objects.requireNonNullElse(trash.whyNoRoom(sizes), obstacle));
   }
 
   /** Finds the entries that the deletion of a virtual host has left. */
-  public static CompletableFuture<OfVhost> findOfVhost(
+  public static CompletableFuture<VhostUndo> findOfVhost(
       Trash trash, VhostDefinition deleted, long waitMs) {
     return trash
         .list(deleted.name(), null, waitMs)
@@ -127,7 +127,7 @@ public final class Undo {
                       .filter(entry -> entry.cause() == TrashEntry.Cause.VHOST_DELETED)
                       .toList();
               List<String> ids = left.stream().map(entry -> entry.id().toString()).toList();
-              return new OfVhost(ids, Objects.requireNonNullElse(whyLost(trash, left), ""));
+              return new VhostUndo(ids, Objects.requireNonNullElse(whyLost(trash, left), ""));
             });
   }
 }
