@@ -131,6 +131,7 @@ nav:
       - docs/contributing/glossary.md
       - docs/contributing/packages.md
       - docs/contributing/add-a-queue-feature.md
+      - docs/contributing/add-an-operation.md
       - docs/contributing/hot-path.md
       - docs/contributing/failover.md
       - docs/contributing/ratis.md
