@@ -1,10 +1,10 @@
 package io.quorate.admin.cli.cluster;
 
+import io.quorate.admin.EnumNames;
 import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.client.AdminException;
 import io.quorate.admin.cli.command.CommandGroup;
 import io.quorate.admin.cli.text.Durations;
-import io.quorate.admin.cli.text.EnumNames;
 import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.cli.text.Words;
 import io.quorate.admin.v1.ClusterServiceGrpc;

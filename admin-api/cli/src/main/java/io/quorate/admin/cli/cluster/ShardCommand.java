@@ -1,7 +1,7 @@
 package io.quorate.admin.cli.cluster;
 
+import io.quorate.admin.EnumNames;
 import io.quorate.admin.cli.command.CommandGroup;
-import io.quorate.admin.cli.text.EnumNames;
 import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.cli.text.Words;
 import io.quorate.admin.v1.ListShardsRequest;
