@@ -118,7 +118,10 @@ final class Followers {
         .allMatch(
             quorum ->
                 Arrays.stream(quorum.followers)
-                        .filter(one -> one.lease.isValid(nowNanos) && one.appender.copy() == null)
+                        .filter(
+                            one ->
+                                one.lease.isValid(nowNanos)
+                                    && one.appender.snapshots().copy() == null)
                         .count()
                     >= quorum.needed);
   }
@@ -328,7 +331,7 @@ final class Followers {
   /** See {@link ClusterStatus.Copy}. */
   List<ClusterStatus.Copy> copies() {
     return Arrays.stream(followers)
-        .map(follower -> follower.appender.copy())
+        .map(follower -> follower.appender.snapshots().copy())
         .filter(Objects::nonNull)
         .toList();
   }
@@ -350,7 +353,7 @@ final class Followers {
   /** Sends the commit index to the followers that do not know it. */
   void announceCommit(long commitIndex) {
     for (Follower follower : followers) {
-      follower.appender.announceCommit(commitIndex);
+      follower.appender.acknowledgements().announceCommit(commitIndex);
     }
   }
 }

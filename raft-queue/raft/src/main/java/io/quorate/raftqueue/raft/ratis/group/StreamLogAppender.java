@@ -1,16 +1,14 @@
 package io.quorate.raftqueue.raft.ratis.group;
 
-import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.raft.ratis.appends.FloorFields;
+import io.quorate.raftqueue.raft.ratis.appends.FollowerProgress;
+import io.quorate.raftqueue.raft.ratis.appends.FollowerProgress.PendingAppend;
 import io.quorate.raftqueue.raft.ratis.appends.HeldEntries;
-import io.quorate.raftqueue.raft.ratis.appends.PendingAppends;
-import io.quorate.raftqueue.raft.ratis.appends.PendingAppends.PendingAppend;
 import io.quorate.raftqueue.raft.ratis.appends.SideHeartbeats;
 import io.quorate.raftqueue.raft.ratis.internals.KeptSignal;
 import io.quorate.raftqueue.raft.ratis.internals.RatisInternals;
 import io.quorate.raftqueue.raft.ratis.lease.FollowerLease;
 import io.quorate.raftqueue.raft.ratis.peers.PeerAddresses;
-import io.quorate.raftqueue.raft.ratis.peers.RaftIdentity;
 import io.quorate.raftqueue.raft.ratis.peers.RatisConfig;
 import io.quorate.raftqueue.raft.ratis.storage.GroupSnapshot;
 import io.quorate.raftqueue.raft.ratis.storage.PeerIds;
@@ -43,6 +41,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.LifeCycle;
+import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +51,10 @@ import org.slf4j.LoggerFactory;
  * appends, except for a small entry, which its proposer sends. The stream's thread handles the
  * replies. Several appends may be in flight. When the stream breaks, unacknowledged entries are
  * sent again on the next stream.
+ *
+ * <p>{@link FollowerProgress} decides how many appends a follower gets while it is probed and while
+ * it replicates, and {@link Acknowledgements} counts what it has. {@link SnapshotSender} serves a
+ * follower that needs a snapshot.
  */
 public final class StreamLogAppender extends LogAppenderBase
     implements LeaderStream.Listener, SideHeartbeats.Appender {
@@ -68,34 +71,25 @@ public final class StreamLogAppender extends LogAppenderBase
   /** The replies of other followers do not wake an appender that {@link #waitsForVoters}. */
   private static final int VOTERS_CHECK_MS = 10;
 
-  /** Maximum number of unacknowledged appends with entries. */
-  private static final int MAX_APPENDS_IN_FLIGHT = 4;
-
   /**
    * A proposer sends its entry itself if it has at most this size, and as much is unacknowledged.
    * Both fit into the smallest send buffer of a socket, so the proposer never waits.
    */
   private static final int MAX_DIRECT_BYTES = 8 << 10;
 
-  /** Entries behind the commit index up to which a follower has caught up: some 16 MiB of log. */
-  private static final int CAUGHT_UP_ENTRIES = 64;
-
   /** For an append to a follower that answers heartbeats: the largest one at about 1 Mbit/s. */
   private static final long MAX_APPEND_NANOS = TimeUnit.SECONDS.toNanos(150);
 
-  /** Between two requests for a snapshot, since each captures the whole state. */
-  private static final long SNAPSHOT_REQUEST_NANOS = TimeUnit.SECONDS.toNanos(15);
-
   private final FollowerConnector connector;
   private final AppendReader reader;
-  private final int maxBytesInFlight;
   private final RatisGroup group;
   private final SideHeartbeats sideHeartbeats;
   private final FollowerPromises promises;
-  private final SnapshotGate gate;
+  private final SnapshotSender snapshots;
+  private final Acknowledgements acknowledgements;
   private final RatisConfig config;
   private final KeptSignal signal = new KeptSignal();
-  private final PendingAppends pending = new PendingAppends();
+  private final FollowerProgress progress;
   private final HeldEntries held = new HeldEntries();
   private final int node;
 
@@ -113,27 +107,7 @@ public final class StreamLogAppender extends LogAppenderBase
   /** Holds for the first stream, which may open after a faster founder has completed a majority. */
   private boolean wasFounding;
 
-  /**
-   * Whether the follower has replied on the current stream. Until then only one append is sent,
-   * because the follower may need other entries.
-   */
-  private volatile boolean hasReplied;
-
-  /** Whether {@link #pending} has all that may be in the socket. An inconsistency clears it. */
-  private volatile boolean isInStep;
-
-  private volatile @Nullable SnapshotTransfer transfer;
-
-  /** Latest index for {@link #announceCommit}; -1 for none. */
-  private volatile long announcedCommit = -1;
-
-  /** Whether the follower needs the log since the snapshot that it received. */
-  private volatile boolean needsLog;
-
   private volatile boolean lostEntriesLogged;
-
-  /** The appender's own thread only. */
-  private long snapshotRequestNanos = System.nanoTime() - SNAPSHOT_REQUEST_NANOS;
 
   StreamLogAppender(
       RaftServer.Division division,
@@ -150,15 +124,24 @@ public final class StreamLogAppender extends LogAppenderBase
     this.reader = new AppendReader(toString(), division.getRaftLog());
     this.promises = new FollowerPromises(group, lease, config);
     this.node = Objects.requireNonNull(PeerIds.nodeOf(follower.getId()));
-    this.gate = new SnapshotGate(group, node, this::triggerHeartbeat);
+    this.snapshots = new SnapshotSender(this, group, reader, config);
+    this.acknowledgements = new Acknowledgements(this, group);
     this.wasFounding = FloorGrant.isFounding(division.getRaftLog());
     this.grant = new FloorGrant(group, division, follower.getId(), false);
-    this.maxBytesInFlight = config.limits().appendBytesInFlight();
+    this.progress = new FollowerProgress(config.limits().appendBytesInFlight());
     this.config = config;
   }
 
   int node() {
     return node;
+  }
+
+  SnapshotSender snapshots() {
+    return snapshots;
+  }
+
+  Acknowledgements acknowledgements() {
+    return acknowledgements;
   }
 
   RaftRpcRequestProto header() {
@@ -207,10 +190,10 @@ public final class StreamLogAppender extends LogAppenderBase
     if (current == null) {
       return;
     }
-    if (pending.bytes() >= SideHeartbeats.LARGE_BYTES) {
+    if (progress.pendingBytes() >= SideHeartbeats.LARGE_BYTES) {
       sideHeartbeats.activate();
     }
-    long waitedNanos = Math.max(current.stalledNanos(), pending.oldestAgeNanos(System.nanoTime()));
+    long waitedNanos = Math.max(current.stalledNanos(), progress.oldestAgeNanos(System.nanoTime()));
     long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(group.election().requestTimeoutMs());
     if (Math.min(waitedNanos, sideHeartbeats.silentNanos()) > timeoutNanos
         || waitedNanos > MAX_APPEND_NANOS) {
@@ -224,7 +207,7 @@ public final class StreamLogAppender extends LogAppenderBase
   private @Nullable LeaderStream connect() {
     LeaderStream current = stream;
     if (current != null) {
-      if (hasReplied) {
+      if (!isProbing()) {
         connector.onWorking();
       }
       return current;
@@ -234,7 +217,7 @@ public final class StreamLogAppender extends LogAppenderBase
       boolean isFounding = wasFounding || FloorGrant.isFounding(getRaftLog());
       grant = new FloorGrant(group, getServer(), getFollowerId(), isFounding);
       wasFounding = false;
-      hasReplied = false;
+      progress.probe();
       stream = current;
     }
     return current;
@@ -245,24 +228,15 @@ public final class StreamLogAppender extends LogAppenderBase
     return connector.open(name, listener);
   }
 
-  /** The snapshot that this appender is sending; null for none. Any thread. */
-  ClusterStatus.@Nullable Copy copy() {
-    SnapshotTransfer current = transfer;
-    return current == null || gate.isCopyFetched() ? gate.progress() : current.progress();
-  }
-
   private void send(LeaderStream current) throws IOException, InterruptedException {
     sending.lock();
     try {
       GroupSnapshot snapshot = (GroupSnapshot) shouldInstallSnapshot();
       if (snapshot == null) {
-        gate.reset();
-        if (needsNewSnapshot() && mayRequestSnapshot()) {
-          requestSnapshot();
-        }
-        sendAppend(current, isFull() || !isNextInLog());
+        snapshots.onNoneToSend();
+        sendAppend(current, progress.isFull() || !isNextInLog());
       } else {
-        passGate(current, snapshot);
+        snapshots.send(current, snapshot);
       }
     } catch (IOException e) {
       disconnect(current);
@@ -286,7 +260,7 @@ public final class StreamLogAppender extends LogAppenderBase
           && unsent == 1
           && takesMore()
           && !group.isSittingOut()
-          && pending.bytes() <= MAX_DIRECT_BYTES) {
+          && progress.pendingBytes() <= MAX_DIRECT_BYTES) {
         sendAppend(current, false);
       }
     } catch (IOException | RuntimeException e) {
@@ -298,7 +272,13 @@ public final class StreamLogAppender extends LogAppenderBase
   }
 
   private boolean takesMore() {
-    return stream != null && hasReplied && isInStep && !isFull();
+    return stream != null
+        && progress.state() == FollowerProgress.State.REPLICATE
+        && !progress.isFull();
+  }
+
+  private boolean isProbing() {
+    return progress.state() == FollowerProgress.State.PROBE;
   }
 
   /** See {@link HeldEntries#hold}. */
@@ -318,7 +298,7 @@ public final class StreamLogAppender extends LogAppenderBase
   private long spareNanos(long nowNanos) {
     return !group.hasShortPath()
             || group.handoff().isTransferring()
-            || announcedCommit
+            || acknowledgements.announcedCommit()
                 >= Math.max(0, getFollower().getNextIndex() - HeldEntries.MAX_ENTRIES)
         ? 0
         : group.followers().spareNanos(this, getServer().getRaftConf(), nowNanos);
@@ -329,7 +309,7 @@ public final class StreamLogAppender extends LogAppenderBase
     return takesMore()
             && getFollower().getNextIndex()
                 >= spare.getFollower().getNextIndex() + Math.max(1, spare.held.count())
-        ? held.patienceNanos(spare.held) - pending.oldestAgeNanos(nowNanos)
+        ? held.patienceNanos(spare.held) - progress.oldestAgeNanos(nowNanos)
         : 0;
   }
 
@@ -346,7 +326,7 @@ public final class StreamLogAppender extends LogAppenderBase
     return nanos;
   }
 
-  private void sendAppend(LeaderStream current, boolean heartbeat) throws IOException {
+  void sendAppend(LeaderStream current, boolean heartbeat) throws IOException {
     AppendEntriesRequestProto request;
     FloorGrant ofStream;
     synchronized (lock) {
@@ -359,8 +339,11 @@ public final class StreamLogAppender extends LogAppenderBase
         return;
       }
       request = limitCommitIndex(request);
-      pending.add(request);
       int entries = request.getEntriesCount();
+      long first = entries > 0 ? request.getEntries(0).getIndex() : -1;
+      progress.add(
+          request.getServerRequest().getCallId(),
+          new PendingAppend(first, request.getSerializedSize(), System.nanoTime()));
       if (entries > 0) {
         // A reply may have raised it further meanwhile, with what the follower has committed.
         getFollower().updateNextIndex(request.getEntries(entries - 1).getIndex() + 1);
@@ -368,7 +351,7 @@ public final class StreamLogAppender extends LogAppenderBase
       }
       resetHeartbeatTrigger();
     }
-    if (pending.bytes() >= SideHeartbeats.LARGE_BYTES) {
+    if (progress.pendingBytes() >= SideHeartbeats.LARGE_BYTES) {
       sideHeartbeats.prepare();
     }
     AppendEntriesRequestProto.Builder completed =
@@ -431,60 +414,9 @@ public final class StreamLogAppender extends LogAppenderBase
         : request.toBuilder().setLeaderCommit(lastIndex).build();
   }
 
-  private void passGate(LeaderStream current, GroupSnapshot snapshot)
-      throws IOException, InterruptedException {
-    SnapshotGate.Verdict verdict = gate.judge(current, snapshot);
-    switch (verdict) {
-      case WAIT, WAIT_AFTER_FAILURE -> {
-        needsLog = true;
-        sendAppend(current, true);
-        if (verdict == SnapshotGate.Verdict.WAIT_AFTER_FAILURE) {
-          replaceDamagedSnapshot();
-        }
-      }
-      case SEND_FILES, INSTALL_COPY -> {
-        if (grant.isNaming()) {
-          sendAppend(current, true);
-        }
-        sendSnapshot(current, snapshot, verdict == SnapshotGate.Verdict.SEND_FILES);
-      }
-    }
-  }
-
-  private void sendSnapshot(LeaderStream current, GroupSnapshot snapshot, boolean withFiles)
-      throws IOException, InterruptedException {
-    SnapshotTransfer started =
-        new SnapshotTransfer(
-            this,
-            new RaftIdentity(config),
-            snapshot,
-            config.limits().snapshotRate(),
-            group::isCopyUrgent);
-    transfer = started;
-    needsLog = true;
-    try {
-      started.run(current, withFiles);
-    } catch (IOException | IllegalStateException e) { // Ratis wraps a failure to read
-      replaceDamagedSnapshot();
-      throw e;
-    } finally {
-      transfer = null;
-      gate.reset();
-    }
-  }
-
-  /** Only the follower compares the digest, and it would refuse the same file again and again. */
-  private void replaceDamagedSnapshot() {
-    GroupSnapshot latest = group.machine().getLatestSnapshot();
-    if (latest == null || !isRunning() || !mayRequestSnapshot()) {
-      return;
-    }
-    if (latest.isIntact()) {
-      snapshotRequestNanos = System.nanoTime(); // the check reads the whole file
-    } else {
-      LOG.warn("{}: cannot verify {}, taking a new snapshot. Check the disk", this, latest.file());
-      requestSnapshot();
-    }
+  /** See {@link FloorGrant#isNaming}. */
+  boolean isNamingFloor() {
+    return grant.isNaming();
   }
 
   /**
@@ -498,31 +430,7 @@ public final class StreamLogAppender extends LogAppenderBase
       return null;
     }
     long next = getFollower().getNextIndex();
-    return reader.isUnreadable(next) ? snapshotWith(next) : super.shouldInstallSnapshot();
-  }
-
-  /** Returns the latest snapshot if it covers an entry, else null. */
-  private @Nullable SnapshotInfo snapshotWith(long index) {
-    SnapshotInfo latest = group.machine().getLatestSnapshot();
-    return latest != null && latest.getIndex() >= index ? latest : null;
-  }
-
-  /** Returns whether only the state has the entry that the follower needs next. */
-  private boolean needsNewSnapshot() {
-    long next = getFollower().getNextIndex();
-    return reader.isUnreadable(next)
-        && snapshotWith(next) == null
-        && group.machine().updaterIndex() >= next;
-  }
-
-  private boolean mayRequestSnapshot() {
-    return System.nanoTime() - snapshotRequestNanos >= SNAPSHOT_REQUEST_NANOS;
-  }
-
-  private void requestSnapshot() {
-    snapshotRequestNanos = System.nanoTime();
-    needsLog = false; // no snapshot is taken while a follower needs the log
-    group.takeSnapshot();
+    return reader.isUnreadable(next) ? snapshots.latestWith(next) : super.shouldInstallSnapshot();
   }
 
   /** Returns whether a heartbeat is due or entries can be sent. */
@@ -531,10 +439,10 @@ public final class StreamLogAppender extends LogAppenderBase
         && (getHeartbeatWaitTimeMs() <= 0
             || (holdNanos() <= 0
                 && hasAppendEntries()
-                && !isFull()
+                && !progress.isFull()
                 && isNextInLog()
                 && !waitsForVoters()
-                && !gate.isHolding()));
+                && !snapshots.isWaiting()));
   }
 
   /**
@@ -555,25 +463,12 @@ public final class StreamLogAppender extends LogAppenderBase
     return getFollower().getNextIndex() == 0 && !grant.mayFill();
   }
 
-  /** Returns whether no more entries may be sent until the follower replies. */
-  private boolean isFull() {
-    int count = pending.withEntries();
-    return count > 0
-        && (!hasReplied || count >= MAX_APPENDS_IN_FLIGHT || pending.bytes() >= maxBytesInFlight);
-  }
-
   /**
    * Returns whether the follower receives a snapshot, or has received one and not yet caught up
    * with the log since then. Any thread.
    */
   boolean isCatchingUp() {
-    if (transfer == null
-        && !gate.isHolding()
-        && getFollower().getMatchIndex() + CAUGHT_UP_ENTRIES
-            >= getRaftLog().getLastCommittedIndex()) {
-      needsLog = false;
-    }
-    return needsLog && stream != null && isRunning();
+    return snapshots.needsLog() && stream != null && isRunning();
   }
 
   private long waitMs() {
@@ -596,7 +491,7 @@ public final class StreamLogAppender extends LogAppenderBase
   @Override
   public boolean isHeartbeatOverdue() {
     return !group.isSittingOut()
-        && pending.bytes() >= SideHeartbeats.LARGE_BYTES
+        && progress.pendingBytes() >= SideHeartbeats.LARGE_BYTES
         && getFollower().getLastRpcResponseTime().elapsedTimeMs()
             >= config.limits().electionTimeoutMinMs() / 4;
   }
@@ -638,7 +533,7 @@ public final class StreamLogAppender extends LogAppenderBase
       return;
     }
     long call = reply.getServerReply().getCallId();
-    PendingAppend request = pending.remove(call);
+    PendingAppend request = progress.remove(call);
     if (!counts(from, reply)) {
       group.sleep().use(); // for the heartbeats to the other members
       if (reply.getResult() == AppendResult.INCONSISTENCY) {
@@ -648,16 +543,16 @@ public final class StreamLogAppender extends LogAppenderBase
     }
     getFollower().updateLastRpcResponseTime();
     if (request != null) {
-      getFollower().updateLastRespondedAppendEntriesSendTime(request.sent());
+      getFollower()
+          .updateLastRespondedAppendEntriesSendTime(Timestamp.valueOf(request.sentNanos()));
     }
-    isInStep = request != null && reply.getResult() == AppendResult.SUCCESS;
-    hasReplied = true;
+    progress.onReplied(request != null && reply.getResult() == AppendResult.SUCCESS);
     promises.onReply(reply);
     if (!handle(from, reply, request)) {
       return;
     }
     getLeaderState().onAppendEntriesReply(this, reply);
-    sendAnnouncedCommit();
+    acknowledgements.sendAnnouncedCommit();
     notifyLogAppender();
   }
 
@@ -689,24 +584,7 @@ public final class StreamLogAppender extends LogAppenderBase
         if (request != null && request.hasEntries()) {
           held.onAcknowledged(System.nanoTime() - request.sentNanos());
         }
-        long reported = commitIndexOf(reply);
-        getLeaderState().onFollowerCommitIndex(getFollower(), reported);
-        // A follower refuses copies of what it has committed. If its first reply to these entries
-        // was lost, only its commit index says that it has them.
-        long committed = Math.min(reported, getRaftLog().getLastCommittedIndex());
-        long matched = Math.max(reply.getMatchIndex(), committed);
-        if (getFollower().updateMatchIndex(matched)) {
-          getFollower().updateNextIndex(matched + 1);
-          if (!group.commitAtOnce()
-              || group.handoff().isTransferring()
-              || getLeaderState().isFollowerBootstrapping(getFollower())) {
-            getLeaderState().onFollowerSuccessAppendEntries(getFollower());
-          }
-        } else if (group.handoff().isTransferring()) {
-          // The target still follows, so it has lost or ignored the request to start an election.
-          // This call makes Ratis send the request again.
-          getLeaderState().onFollowerSuccessAppendEntries(getFollower());
-        }
+        acknowledgements.onAccepted(reply);
       }
       case INCONSISTENCY -> decreaseNextIndex(from, reply, request);
       case NOT_LEADER -> {
@@ -731,22 +609,13 @@ public final class StreamLogAppender extends LogAppenderBase
     return isLater;
   }
 
-  /**
-   * A follower that has restarted reports its snapshot's index until an append has told it more. If
-   * that index is before this log, it would get a snapshot although it may lack only a few entries.
-   */
-  private long commitIndexOf(AppendEntriesReplyProto reply) {
-    long index = reply.getFollowerCommit();
-    return index >= getRaftLog().getStartIndex() ? index : RaftLog.INVALID_LOG_INDEX;
-  }
-
   private void decreaseNextIndex(
       LeaderStream from, AppendEntriesReplyProto reply, @Nullable PendingAppend request) {
     synchronized (lock) {
       // Without a request, an earlier refusal has set the index back already. Doing it again would
       // send entries twice, and the follower refuses such copies once it has committed them.
       if (stream == from && request != null) {
-        pending.clear();
+        progress.dropPending();
         getFollower().setNextIndex(nextIndex(request.firstIndex(), reply.getNextIndex()));
       }
     }
@@ -785,22 +654,16 @@ public final class StreamLogAppender extends LogAppenderBase
       return;
     }
     getFollower().updateLastRpcResponseTime();
-    SnapshotTransfer current = transfer;
-    if (current != null) {
-      current.onReply(reply);
-    }
+    snapshots.onReply(reply);
   }
 
   @Override
   public void onEnd(LeaderStream ended, IOException cause) {
     LOG.debug("{}: stream ended: {}", this, cause.toString());
-    if (ended == stream && !hasReplied && isRunning()) {
+    if (ended == stream && isProbing() && isRunning()) {
       connector.logFailure(cause);
     }
-    SnapshotTransfer current = transfer;
-    if (current != null) {
-      current.onEnd(cause);
-    }
+    snapshots.onEnd(cause);
     disconnect(ended);
   }
 
@@ -814,12 +677,9 @@ public final class StreamLogAppender extends LogAppenderBase
         return;
       }
       stream = null;
-      gate.reset();
+      snapshots.reset();
       promises.endNap();
-      // Entries that have arrived go again too: a heartbeat's reply names only committed ones.
-      long matched = getFollower().getMatchIndex();
-      long unacknowledged = matched > 0 ? matched + 1 : pending.firstIndex();
-      pending.clear();
+      long unacknowledged = progress.onStreamEnded(getFollower().getMatchIndex());
       getFollower().computeNextIndex(next -> Math.min(next, unacknowledged));
     }
     sideHeartbeats.disconnect();
@@ -874,27 +734,9 @@ public final class StreamLogAppender extends LogAppenderBase
     super.triggerHeartbeat();
   }
 
-  /**
-   * Sends a commit index to the follower as soon as the follower has acknowledged the entries up to
-   * it. A heartbeat that is sent earlier would not contain it.
-   */
-  void announceCommit(long commitIndex) {
-    announcedCommit = commitIndex;
-    sendAnnouncedCommit();
-  }
-
-  private void sendAnnouncedCommit() {
-    long index = announcedCommit;
-    if (getFollower().getCommitIndex() < index
-        && getFollower().getMatchIndex() >= index
-        && !hasPendingDataRequests()) {
-      triggerHeartbeat();
-    }
-  }
-
   @Override
   public boolean hasPendingDataRequests() {
-    return pending.withEntries() > 0;
+    return progress.hasPendingEntries();
   }
 
   @Override
