@@ -39,10 +39,6 @@ public final class GroupRegistry {
     groups.remove(group.groupId());
   }
 
-  @Nullable RatisGroup find(RaftGroupId id) {
-    return groups.get(id);
-  }
-
   public @Nullable RatisGroup find(RaftGroupIdProto id) {
     return groups.get(ProtoUtils.toRaftGroupId(id));
   }
