@@ -12,6 +12,7 @@ import io.quorate.log.v1.StreamRecord;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.queue.Ledger.Item;
 import io.quorate.raftqueue.queue.storage.MessageStore;
+import io.quorate.raftqueue.queue.storage.NoPages;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.stream.Segments;
@@ -75,7 +76,7 @@ public final class ShardState {
 
   /** A state whose messages stay in memory. */
   public ShardState() {
-    this(Pages.NONE);
+    this(new NoPages());
   }
 
   /** A state whose streams keep no records. */

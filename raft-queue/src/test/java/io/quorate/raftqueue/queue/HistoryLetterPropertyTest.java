@@ -10,7 +10,7 @@ import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.records.RecordKind;
 import io.quorate.raftqueue.queue.BatchMaker.Kind;
 import io.quorate.raftqueue.queue.BatchMaker.Step;
-import io.quorate.raftqueue.queue.storage.Pages;
+import io.quorate.raftqueue.queue.storage.NoPages;
 import io.quorate.raftqueue.shard.ShardSnapshot;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -58,7 +58,8 @@ class HistoryLetterPropertyTest {
     }
     if (restarts) {
       byte[] snapshot = ShardStatePropertyTest.bytes(ShardSnapshot.capture(state, 1));
-      state = ShardSnapshot.read(new ByteArrayInputStream(snapshot), Pages.NONE, restoring -> {});
+      state =
+          ShardSnapshot.read(new ByteArrayInputStream(snapshot), new NoPages(), restoring -> {});
     }
 
     apply(state, level, Operation.newBuilder().setAck(passedOn), records);

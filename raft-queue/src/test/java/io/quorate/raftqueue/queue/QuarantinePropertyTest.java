@@ -11,7 +11,7 @@ import io.quorate.raftqueue.queue.BatchMaker.Step;
 import io.quorate.raftqueue.queue.QuarantineOrders.Order;
 import io.quorate.raftqueue.queue.ShardDump.MessageDump;
 import io.quorate.raftqueue.queue.ShardDump.QueueDump;
-import io.quorate.raftqueue.queue.storage.Pages;
+import io.quorate.raftqueue.queue.storage.NoPages;
 import io.quorate.raftqueue.shard.ShardSnapshot;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -173,6 +173,6 @@ class QuarantinePropertyTest {
       snapshot.write(out);
     }
     return ShardSnapshot.read(
-        new ByteArrayInputStream(out.toByteArray()), Pages.NONE, restoring -> {});
+        new ByteArrayInputStream(out.toByteArray()), new NoPages(), restoring -> {});
   }
 }

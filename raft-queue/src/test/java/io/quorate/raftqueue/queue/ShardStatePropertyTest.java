@@ -11,7 +11,7 @@ import io.quorate.raftqueue.api.cluster.ReleaseException;
 import io.quorate.raftqueue.queue.BatchMaker.Kind;
 import io.quorate.raftqueue.queue.BatchMaker.Step;
 import io.quorate.raftqueue.queue.storage.MemoryPages;
-import io.quorate.raftqueue.queue.storage.Pages;
+import io.quorate.raftqueue.queue.storage.NoPages;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.queue.storage.StoredMessages;
 import io.quorate.raftqueue.shard.ShardSnapshot;
@@ -95,7 +95,7 @@ class ShardStatePropertyTest {
   @Property(tries = 500, edgeCases = EdgeCasesMode.NONE)
   void doesWhatTheModelDoes(@ForAll("steps") List<Step> steps) {
     MemorySegments files = new MemorySegments();
-    ShardState state = new ShardState(Pages.NONE, files);
+    ShardState state = new ShardState(new NoPages(), files);
     ShardModel model = new ShardModel();
     for (Batch batch : BatchMaker.batches(steps)) {
       state.apply(batch, ApplyListener.NONE);
@@ -133,7 +133,7 @@ class ShardStatePropertyTest {
         state =
             ShardSnapshot.read(
                 new ByteArrayInputStream(bytes(ShardSnapshot.capture(state, i))),
-                Pages.NONE,
+                new NoPages(),
                 restoring -> {});
       }
 
@@ -168,7 +168,8 @@ class ShardStatePropertyTest {
     // The original goes on while the snapshot is written: what was captured must not move.
     batches.subList(cut, batches.size()).forEach(batch -> before.apply(batch, ApplyListener.NONE));
     ShardState restored =
-        ShardSnapshot.read(new ByteArrayInputStream(bytes(captured)), Pages.NONE, restoring -> {});
+        ShardSnapshot.read(
+            new ByteArrayInputStream(bytes(captured)), new NoPages(), restoring -> {});
     assertThat(ShardDump.of(restored)).isEqualTo(atCapture);
 
     batches
@@ -189,7 +190,7 @@ class ShardStatePropertyTest {
     List<Batch> batches = BatchMaker.batches(steps);
     int cut = batches.size() * percent / 100;
     MemorySegments files = new MemorySegments();
-    ShardState before = new ShardState(Pages.NONE, files);
+    ShardState before = new ShardState(new NoPages(), files);
     batches.subList(0, cut).forEach(batch -> before.apply(batch, ApplyListener.NONE));
     InputStream snapshot = new ByteArrayInputStream(bytes(ShardSnapshot.capture(before, cut)));
     files.force();
@@ -201,7 +202,7 @@ class ShardStatePropertyTest {
       files.cutPower();
     }
 
-    ShardState restored = ShardSnapshot.read(snapshot, Pages.NONE, files, state -> {});
+    ShardState restored = ShardSnapshot.read(snapshot, new NoPages(), files, state -> {});
     rest.forEach(batch -> restored.apply(batch, ApplyListener.NONE));
 
     ShardModel model = new ShardModel();
@@ -497,7 +498,8 @@ class ShardStatePropertyTest {
     for (int length = 0; length < whole.length; length += 1 + whole.length / 50) {
       byte[] cut = Arrays.copyOf(whole, length);
       assertThatThrownBy(
-              () -> ShardSnapshot.read(new ByteArrayInputStream(cut), Pages.NONE, restoring -> {}))
+              () ->
+                  ShardSnapshot.read(new ByteArrayInputStream(cut), new NoPages(), restoring -> {}))
           .isInstanceOf(IOException.class);
     }
   }
@@ -515,7 +517,7 @@ class ShardStatePropertyTest {
     byte[] damaged = snapshotOf(steps);
     damaged[where % damaged.length] ^= (byte) flip;
     try {
-      ShardSnapshot.read(new ByteArrayInputStream(damaged), Pages.NONE, restoring -> {});
+      ShardSnapshot.read(new ByteArrayInputStream(damaged), new NoPages(), restoring -> {});
     } catch (IOException | ReleaseException e) {
       assertThat(e).hasMessageMatching("(?s).+");
     }

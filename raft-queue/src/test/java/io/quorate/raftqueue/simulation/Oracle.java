@@ -19,7 +19,7 @@ import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.queue.storage.Column;
-import io.quorate.raftqueue.queue.storage.Pages;
+import io.quorate.raftqueue.queue.storage.NoPages;
 import io.quorate.raftqueue.simulation.BalanceChecker.Exit;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -66,7 +66,7 @@ final class Oracle implements ApplyListener, QueueListener {
 
   Oracle(Simulation sim) {
     this.sim = sim;
-    this.state = new ShardState(Pages.NONE, sim.streams().checker());
+    this.state = new ShardState(new NoPages(), sim.streams().checker());
     this.presence = new FrontendPresence(sim);
     this.leaders = new LeaderChecker(sim, messages, presence);
     this.clients = new ClientChecker(sim, messages, presence, this::isClosed);

@@ -15,7 +15,7 @@ import io.quorate.raftqueue.queue.Producers;
 import io.quorate.raftqueue.queue.QueueListener;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.ShardState;
-import io.quorate.raftqueue.queue.storage.Pages;
+import io.quorate.raftqueue.queue.storage.NoPages;
 import io.quorate.raftqueue.shard.ShardSnapshot;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -153,7 +153,7 @@ final class OtherShard implements ApplyListener, QueueListener {
       ByteArrayOutputStream bytes = new ByteArrayOutputStream();
       snapshot.write(bytes);
       return ShardSnapshot.read(
-          new ByteArrayInputStream(bytes.toByteArray()), Pages.NONE, restoring -> {});
+          new ByteArrayInputStream(bytes.toByteArray()), new NoPages(), restoring -> {});
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

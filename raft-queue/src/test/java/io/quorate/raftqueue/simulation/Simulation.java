@@ -7,6 +7,7 @@ import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.ShardDump;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.queue.storage.MemoryPages;
+import io.quorate.raftqueue.queue.storage.NoPages;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.PagingSettings;
 import io.quorate.raftqueue.settings.SettingValues;
@@ -287,7 +288,7 @@ final class Simulation implements AutoCloseable {
    */
   BiFunction<Path, Executor, Pages> pages(SimNode node) {
     if (features.pageOutBytes() == 0) {
-      return (source, owner) -> Pages.NONE;
+      return (source, owner) -> new NoPages();
     }
     long[] last = {0};
     Executor io =

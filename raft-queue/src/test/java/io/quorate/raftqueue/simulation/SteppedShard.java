@@ -25,6 +25,7 @@ import io.quorate.raftqueue.queue.leader.consumers.FrontendRoute;
 import io.quorate.raftqueue.queue.leader.context.LeaderContext.Bounds;
 import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
 import io.quorate.raftqueue.queue.leader.context.Timer;
+import io.quorate.raftqueue.queue.storage.NoPages;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.settings.SettingValues;
@@ -489,7 +490,7 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
   @Override
   public Pages openPages(int shard, @Nullable Path snapshotFiles, Executor owner) {
-    return Pages.NONE;
+    return new NoPages();
   }
 
   @Override

@@ -17,7 +17,7 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.ShardState;
-import io.quorate.raftqueue.queue.storage.Pages;
+import io.quorate.raftqueue.queue.storage.NoPages;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -29,7 +29,7 @@ class StreamStateTest {
   private static final Session SESSION = Session.newBuilder().setNode(1).setIncarnation(1).build();
 
   private final MemorySegments files = new MemorySegments();
-  private final ShardState state = new ShardState(Pages.NONE, files);
+  private final ShardState state = new ShardState(new NoPages(), files);
   private final StreamState stream;
   private long sequence;
 

@@ -49,7 +49,7 @@ class MessageIndexTest {
 
   @Property(tries = 500, edgeCases = EdgeCasesMode.NONE)
   void behavesAsATreeMap(@ForAll("moves") List<Move> moves) {
-    MessageStore store = new MessageStore(Pages.NONE);
+    MessageStore store = new MessageStore(new NoPages());
     Totals sums = store.totals();
     QueueMessages queue = queue(store);
     TreeMap<Long, Message> model = new TreeMap<>();
@@ -121,7 +121,7 @@ class MessageIndexTest {
   /** One message stays unacknowledged while a million others pass: a chunk at each end. */
   @Test
   void anOldUnackedMessageKeepsOneChunk() {
-    MessageStore store = new MessageStore(Pages.NONE);
+    MessageStore store = new MessageStore(new NoPages());
     QueueMessages queue = queue(store);
     Message message = message(1);
     int size = Totals.sizeOf(message);

@@ -10,6 +10,7 @@ import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.leader.consumers.FrontendRoute;
 import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
+import io.quorate.raftqueue.queue.storage.NoPages;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.shard.EventLoop;
@@ -214,7 +215,7 @@ final class LargeNode implements ReplicaServices {
 
   @Override
   public Pages openPages(int shard, @Nullable Path snapshotFiles, Executor owner) {
-    return Pages.NONE;
+    return new NoPages();
   }
 
   @Override

@@ -1,16 +1,14 @@
 package io.quorate.raftqueue.queue.storage.disk;
 
-import io.quorate.log.v1.PageRecord;
-import io.quorate.raftqueue.queue.storage.Pages;
+import io.quorate.raftqueue.queue.storage.NoPages;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /** The page files of a backup. It changes nothing, and reads on the thread of its caller. */
-public final class ReadOnlyPages implements Pages {
+public final class ReadOnlyPages extends NoPages {
 
   private record Named(String name) implements PageFile {}
 
@@ -46,50 +44,4 @@ public final class ReadOnlyPages implements Pages {
       return new PageRead(null, e.toString());
     }
   }
-
-  @Override
-  public void write(List<PageRecord> records, Consumer<@Nullable List<Extent>> done) {
-    done.accept(null);
-  }
-
-  @Override
-  public @Nullable List<Extent> writeNow(List<PageRecord> records) {
-    return null;
-  }
-
-  @Override
-  public void copy(List<Extent> extents, Consumer<List<@Nullable Extent>> done) {
-    NONE.copy(extents, done);
-  }
-
-  @Override
-  public void release(Extent extent) {}
-
-  @Override
-  public List<Extent> extentsToMove() {
-    return List.of();
-  }
-
-  @Override
-  public Pin pin() {
-    return NONE.pin();
-  }
-
-  @Override
-  public long usedBytes() {
-    return 0;
-  }
-
-  @Override
-  public long releasedBytes() {
-    return 0;
-  }
-
-  @Override
-  public int fileCount() {
-    return 0;
-  }
-
-  @Override
-  public void close() {}
 }

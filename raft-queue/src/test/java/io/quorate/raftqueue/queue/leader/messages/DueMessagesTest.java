@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageStore;
-import io.quorate.raftqueue.queue.storage.Pages;
+import io.quorate.raftqueue.queue.storage.NoPages;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class DueMessagesTest {
 
-  private final QueueMessages messages = new MessageStore(Pages.NONE).createQueue(1, 1);
+  private final QueueMessages messages = new MessageStore(new NoPages()).createQueue(1, 1);
   private final DueMessages due = new DueMessages(Column.EXPIRES_AT);
 
   private long append(long atMs) {

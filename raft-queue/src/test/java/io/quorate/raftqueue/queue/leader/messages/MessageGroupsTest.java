@@ -12,7 +12,7 @@ import io.quorate.raftqueue.queue.leader.consumers.UnackedLimit;
 import io.quorate.raftqueue.queue.leader.context.LeaderContext;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageStore;
-import io.quorate.raftqueue.queue.storage.Pages;
+import io.quorate.raftqueue.queue.storage.NoPages;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 
 class MessageGroupsTest {
 
-  private final QueueMessages messages = new MessageStore(Pages.NONE).createQueue(1, 1);
+  private final QueueMessages messages = new MessageStore(new NoPages()).createQueue(1, 1);
   private final ReadyMessages ready = new ReadyMessages();
 
   /** Up to here a consumer that is not known yet may have messages. */

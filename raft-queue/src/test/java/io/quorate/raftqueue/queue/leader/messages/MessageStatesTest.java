@@ -8,7 +8,7 @@ import io.quorate.raftqueue.queue.leader.consumers.Unacked;
 import io.quorate.raftqueue.queue.leader.messages.MessageStates.State;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageStore;
-import io.quorate.raftqueue.queue.storage.Pages;
+import io.quorate.raftqueue.queue.storage.NoPages;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -23,7 +23,7 @@ class MessageStatesTest implements MessageStates.Source {
 
   private static final long NOW_MS = 100;
 
-  private final QueueMessages messages = new MessageStore(Pages.NONE).createQueue(1, 1);
+  private final QueueMessages messages = new MessageStore(new NoPages()).createQueue(1, 1);
   private final MessageStates states = new MessageStates(this, NOW_MS);
   private final Unacked delivery =
       new Unacked(MessageGroupsTest.consumer(1), false, null, null, 0, 0);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageStore;
-import io.quorate.raftqueue.queue.storage.Pages;
+import io.quorate.raftqueue.queue.storage.NoPages;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -27,7 +27,7 @@ class ReadyMessagesTest {
   void isTheOrderOfPrioritiesAndPositions(
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 6) int priorities) {
     Random random = new Random(seed);
-    QueueMessages messages = new MessageStore(Pages.NONE).createQueue(1, 1);
+    QueueMessages messages = new MessageStore(new NoPages()).createQueue(1, 1);
     ReadyMessages ready = new ReadyMessages();
     TreeMap<Long, Integer> expected = new TreeMap<>();
     Set<Long> unacked = new HashSet<>();
@@ -79,7 +79,7 @@ class ReadyMessagesTest {
 
   @Property(tries = 5)
   void keepsTheOrderIfMoreMessagesReturnThanItLists(@ForAll long seed) {
-    QueueMessages messages = new MessageStore(Pages.NONE).createQueue(1, 1);
+    QueueMessages messages = new MessageStore(new NoPages()).createQueue(1, 1);
     ReadyMessages ready = new ReadyMessages();
     List<Long> positions = new ArrayList<>();
     for (int i = 0; i < 6_000; i++) {
