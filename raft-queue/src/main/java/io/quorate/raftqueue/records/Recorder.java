@@ -191,12 +191,8 @@ public final class Recorder implements MessageRecords, AutoCloseable {
         });
     writer.shutdown();
     searcher.shutdownNow();
-    try {
-      if (!writer.awaitTermination(CLOSE_MS, TimeUnit.MILLISECONDS)) {
-        writer.shutdownNow();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    if (DaemonThreads.isRunningAfter(writer, CLOSE_MS)) {
+      writer.shutdownNow();
     }
   }
 }

@@ -37,6 +37,20 @@ public final class DaemonThreads {
     return pool(name, 0, Integer.MAX_VALUE, new SynchronousQueue<>());
   }
 
+  /**
+   * Waits for an executor that is shut down. An interrupt ends the wait, and stays set.
+   *
+   * @return whether its tasks still run after the whole time
+   */
+  public static boolean isRunningAfter(ExecutorService executor, long timeoutMs) {
+    try {
+      return !executor.awaitTermination(timeoutMs, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
   private static ExecutorService pool(
       String name, int core, int max, BlockingQueue<Runnable> tasks) {
     ThreadPoolExecutor pool =

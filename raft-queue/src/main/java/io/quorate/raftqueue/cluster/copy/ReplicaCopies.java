@@ -32,7 +32,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -242,12 +241,8 @@ public final class ReplicaCopies implements AutoCloseable {
     copiers.values().forEach(ReplicaCopier::cancel);
     readers.shutdown();
     workers.shutdown();
-    try {
-      if (!workers.awaitTermination(CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS)) {
-        LOG.warn("page files are still being copied after {} ms", CLOSE_TIMEOUT_MS);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    if (DaemonThreads.isRunningAfter(workers, CLOSE_TIMEOUT_MS)) {
+      LOG.warn("page files are still being copied after {} ms", CLOSE_TIMEOUT_MS);
     }
   }
 }

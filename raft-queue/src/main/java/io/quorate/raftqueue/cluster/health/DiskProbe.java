@@ -91,12 +91,8 @@ final class DiskProbe implements AutoCloseable {
   public void close() {
     thread.execute(this::closeFile);
     thread.shutdown();
-    try {
-      if (!thread.awaitTermination(1, TimeUnit.SECONDS)) {
-        LOG.debug("the last write to {} has not finished", file);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    if (DaemonThreads.isRunningAfter(thread, 1_000)) {
+      LOG.debug("the last write to {} has not finished", file);
     }
   }
 }

@@ -52,7 +52,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
@@ -458,12 +457,8 @@ public final class ShardReplicas implements ReplicaServices {
   public void close() {
     snapshotWriter.shutdownNow();
     pageIo.shutdown();
-    try {
-      if (!pageIo.awaitTermination(PAGES_CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS)) {
-        LOG.warn("page files are not deleted after {} ms", PAGES_CLOSE_TIMEOUT_MS);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    if (DaemonThreads.isRunningAfter(pageIo, PAGES_CLOSE_TIMEOUT_MS)) {
+      LOG.warn("page files are not deleted after {} ms", PAGES_CLOSE_TIMEOUT_MS);
     }
   }
 }

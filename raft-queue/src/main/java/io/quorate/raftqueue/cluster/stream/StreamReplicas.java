@@ -374,12 +374,8 @@ public final class StreamReplicas implements AutoCloseable {
     fileReaders.shutdown();
     turnStarter.shutdown();
     workers.shutdown();
-    try {
-      if (!workers.awaitTermination(CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS)) {
-        LOG.warn("segments are still being copied after {} ms", CLOSE_TIMEOUT_MS);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    if (DaemonThreads.isRunningAfter(workers, CLOSE_TIMEOUT_MS)) {
+      LOG.warn("segments are still being copied after {} ms", CLOSE_TIMEOUT_MS);
     }
   }
 

@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -324,15 +323,11 @@ public final class SegmentStore implements AutoCloseable {
   @Override
   public void close() {
     endWith(new IOException("the node stops"));
-    try {
-      for (ExecutorService threads : List.of(writer, deleter)) {
-        threads.shutdown();
-        if (!threads.awaitTermination(CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS)) {
-          LOG.warn("segment files are still being changed after {} ms", CLOSE_TIMEOUT_MS);
-        }
+    for (ExecutorService threads : List.of(writer, deleter)) {
+      threads.shutdown();
+      if (DaemonThreads.isRunningAfter(threads, CLOSE_TIMEOUT_MS)) {
+        LOG.warn("segment files are still being changed after {} ms", CLOSE_TIMEOUT_MS);
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
   }
 }
