@@ -258,7 +258,10 @@ class ScriptedLeaderTest {
   @ValueSource(booleans = {false, true})
   void aReplicaDoesNotLeadAloneByTheMembersOfAnOldEntry(boolean isBeingAdded) throws Exception {
     restartEmpty();
-    receive(heartbeat(2, 100).setInitializing(isBeingAdded).addEntries(members(1, 0, List.of(1))));
+    receive(
+        FloorFields.name(heartbeat(2, 100), 100)
+            .setInitializing(isBeingAdded)
+            .addEntries(members(1, 0, List.of(1))));
 
     restart();
     await(() -> replica.election().state() != Election.State.LEADERLESS);
