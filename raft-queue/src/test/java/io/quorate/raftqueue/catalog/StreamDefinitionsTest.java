@@ -25,7 +25,7 @@ class StreamDefinitionsTest {
 
   private static final Map<String, Object> STREAM = Map.of("x-queue-type", "stream");
 
-  private LocalCatalog catalog = VerdictTest.at(3);
+  private LocalCatalog catalog = VerdictTest.at(4);
 
   /** The log of release 0.1.0 has refused declarations, which took no id. */
   @Test

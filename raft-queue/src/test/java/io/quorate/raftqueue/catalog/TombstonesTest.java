@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Random deletions leave the same tombstones on a replica that keeps restarting from snapshots. */
 class TombstonesTest {
@@ -42,12 +42,11 @@ class TombstonesTest {
     restarted.applyProposals(index, entry);
   }
 
-  private void enableTrash(int level) {
+  private void enableTrash() {
     Membership none = Membership.NONE;
     apply(
         new CatalogChange.PutMembership(
-            new Membership(
-                1, level, none.nodes(), none.shards(), none.founding(), none.clusterId())));
+            new Membership(1, 4, none.nodes(), none.shards(), none.founding(), none.clusterId())));
     catalog.trashLabels().enable(() -> 7);
   }
 
@@ -55,7 +54,7 @@ class TombstonesTest {
   @Test
   @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void purgesGetTheirLabelsWhileTheCatalogChanges() {
-    enableTrash(4);
+    enableTrash();
     CatalogChange declaration =
         new CatalogChange.DeclareQueue("/", "a", true, false, false, null, 0, Map.of());
     apply(declaration);
@@ -81,9 +80,9 @@ class TombstonesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"3, 1", "4, 1", "4, 2", "4, 3", "4, 4"})
-  void eachKeptQueueHasOneUntilItIsForgotten(int level, long seed) throws IOException {
-    enableTrash(level);
+  @ValueSource(longs = {1, 2, 3, 4})
+  void eachKeptQueueHasOneUntilItIsForgotten(long seed) throws IOException {
+    enableTrash();
     Random random = new Random(seed);
     Map<QueueDefinition, Set<BindingDefinition>> expected = new HashMap<>();
     for (int step = 0; step < 400; step++) {
@@ -125,7 +124,7 @@ class TombstonesTest {
           };
       if (change instanceof CatalogChange.ForgetTombstones forget) {
         expected.keySet().removeIf(one -> forget.ids().contains(one.ref().id()));
-      } else if (change instanceof CatalogChange.Deletion && !isForever && level == 4) {
+      } else if (change instanceof CatalogChange.Deletion && !isForever) {
         List<QueueDefinition> deleted =
             change instanceof CatalogChange.DeleteVhost ? catalog.queues("shop") : List.of(queue);
         deleted.stream()

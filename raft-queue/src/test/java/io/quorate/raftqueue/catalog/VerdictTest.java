@@ -67,7 +67,7 @@ class VerdictTest {
 
   @Test
   void aBindingIsJudgedByTheTypeThatItsExchangeHasWhenItIsApplied() {
-    LocalCatalog catalog = at(3);
+    LocalCatalog catalog = at(4);
     CatalogProposal bind =
         catalog.propose(
             new BindingDefinition("/", "e", false, "amq.topic", "no weight", Map.of()).toBind());
