@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class Settings {
 
   /** The settings of one area under its title. */
-  record Area(String title, List<Setting<?>> settings) {}
+  public record Area(String title, List<Setting<?>> settings) {}
 
   private static final List<Area> AREAS =
       List.of(
@@ -79,7 +79,7 @@ public final class Settings {
     return Configuration.isPath(setting) || OF_ONE_NODE.matcher(setting.name()).matches();
   }
 
-  static List<Area> areas() {
+  public static List<Area> areas() {
     return AREAS;
   }
 

@@ -7,27 +7,33 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** The pages in docs/reference say what the code says. */
+/** The generated pages of the manual say what the code says. */
 class ReferencePagesTest {
   private static final Path DOCS = Path.of("..", "docs");
 
   @Test
   void theCommandsAreCurrent() throws IOException {
-    assertCurrent("commands.md", CommandsPage.write());
+    assertCurrent("reference/commands.md", CommandsPage.write());
   }
 
   @Test
   void theRoutesAreCurrent() throws IOException {
-    assertCurrent("routes.md", RoutesPage.write(Files.readString(DOCS.resolve("openapi.json"))));
+    assertCurrent(
+        "reference/routes.md", RoutesPage.write(Files.readString(DOCS.resolve("openapi.json"))));
   }
 
   @Test
   void theArgumentsAreCurrent() throws IOException {
-    assertCurrent("arguments.md", ArgumentsPage.write());
+    assertCurrent("reference/arguments.md", ArgumentsPage.write());
+  }
+
+  @Test
+  void theSettingsAreCurrent() throws IOException {
+    assertCurrent("configuration.md", ConfigurationPage.write());
   }
 
   private static void assertCurrent(String name, Page page) throws IOException {
-    Path file = DOCS.resolve("reference").resolve(name);
+    Path file = DOCS.resolve(name);
     if (Boolean.getBoolean("docs.update")) {
       Files.writeString(file, page.toString());
     }
