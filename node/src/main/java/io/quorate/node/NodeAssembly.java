@@ -1,6 +1,8 @@
 package io.quorate.node;
 
-import io.quorate.admin.http.WebServer;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import io.quorate.admin.BoundedServerChannel;
 import io.quorate.bridge.run.BridgeService;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.MonitoringSettings;
@@ -15,7 +17,7 @@ import io.quorate.logins.Backends;
 import io.quorate.node.config.Configuration;
 import io.quorate.node.config.NodeSettings;
 import io.quorate.node.config.Port;
-import io.quorate.node.http.PageHandler;
+import io.quorate.node.http.HttpServer;
 import io.quorate.node.http.PageWorker;
 import io.quorate.node.lifecycle.DataDirectory;
 import io.quorate.node.lifecycle.ExitCode;
@@ -115,7 +117,7 @@ final class NodeAssembly implements AutoCloseable {
 
   /**
    * @param isAdministeredOnDemand whether the admin API and the HTTP API start when their ports are
-   *     asked for, see {@link Administration}. Such a node serves no metrics and no health checks
+   *     asked for, see {@link Administration}
    */
   static NodeAssembly start(
       Configuration settings, boolean isAdministeredOnDemand, CompletableFuture<ExitCode> stop)
@@ -196,9 +198,7 @@ final class NodeAssembly implements AutoCloseable {
     }
     NodeMetrics metrics = new NodeMetrics(Release.THIS.version(), node, health::isReady);
     started("metrics", metrics);
-    if (!isAdministeredOnDemand) {
-      startHttp(node, host, tls, metrics);
-    }
+    startHttp(node, host, tls, metrics);
 
     ClusterConfig cluster = clusterConfig(data);
     try {
@@ -312,9 +312,7 @@ final class NodeAssembly implements AutoCloseable {
   private RunningNode runningNode(NodeMetrics metrics, String host) {
     RunningNode running = new RunningNode(displayName(), metrics.registry(), settings.settings());
     running.addListener("clustering", settings.raftHost(), settings.thisNode().raftPort());
-    if (httpPort > 0) {
-      running.addListener("http/prometheus", host, httpPort);
-    }
+    running.addListener("http/prometheus", host, httpPort);
     return running;
   }
 
@@ -366,8 +364,17 @@ final class NodeAssembly implements AutoCloseable {
     boolean isPerObject = settings.get(NodeSettings.METRICS_PER_OBJECT).equals("true");
     PageWorker scrapes = new PageWorker(PAGE_PATIENCE, health::stalledPage);
     PageWorker checks = new PageWorker(PAGE_PATIENCE, health::stalledPage);
-    PageHandler pages =
-        new PageHandler(
+    HttpServer http =
+        HttpServer.start(
+            host,
+            settings.get(NodeSettings.HTTP_PORT),
+            tls == null || settings.get(NodeSettings.HTTP_TLS).equals("false")
+                ? null
+                : SslContextBuilder.forServer(tls.keyManager())
+                    .sslProvider(SslProvider.JDK)
+                    .protocols(tls.versions())
+                    .build(),
+            () -> new BoundedServerChannel(settings.get(NodeSettings.HTTP_MAX_CONNECTIONS)),
             Map.of(
                 "/metrics", scrapes.guard(query -> metrics.page(rabbitMq, isPerObject)),
                 "/metrics/per-object", scrapes.guard(query -> metrics.perObjectPage(rabbitMq)),
@@ -376,18 +383,10 @@ final class NodeAssembly implements AutoCloseable {
                 "/health/stop", checks.guard(query -> health.stopPage()),
                 "/health/live", query -> health.livePage(),
                 "/health/ready", checks.guard(health::readyPage)));
-    WebServer http = new WebServer(); // not that of the HTTP API, whose calls could delay a check
     started("HTTP", http);
     started("scrapes", scrapes);
     started("health checks", checks);
-    httpPort =
-        http.listen(
-            host,
-            settings.get(NodeSettings.HTTP_PORT),
-            settings.get(NodeSettings.HTTP_TLS).equals("true") ? tls : null,
-            settings.get(NodeSettings.HTTP_MAX_CONNECTIONS),
-            PageHandler.limits(),
-            pages);
+    httpPort = http.port();
   }
 
   /** Null without {@code otel.endpoint}. */

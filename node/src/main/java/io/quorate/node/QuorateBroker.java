@@ -26,7 +26,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -107,8 +106,8 @@ public final class QuorateBroker implements AutoCloseable {
       Configuration configuration = configurations(directory, 1, settings).get(0);
       try {
         boolean isAdministeredOnDemand =
-            Stream.of(AdminSettings.PORT, HttpSettings.PORT, NodeSettings.HTTP_PORT)
-                .noneMatch(port -> settings.containsKey(port.name()));
+            !settings.containsKey(AdminSettings.PORT.name())
+                && !settings.containsKey(HttpSettings.PORT.name());
         return new QuorateBroker(
             directory, configuration, startNode(configuration, isAdministeredOnDemand));
       } catch (StartException e) {

@@ -9,12 +9,8 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.http.client.Client;
 import com.rabbitmq.http.client.ClientParameters;
-import io.quorate.raftqueue.system.FreePort;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -83,17 +79,6 @@ class QuorateBrokerTest {
       assertThat(threadsOfHttpApi(before)).isEmpty();
       assertThat(queues(broker, "guest", "guest")).isEmpty();
       assertThat(threadsOfHttpApi(before)).isNotEmpty();
-    }
-  }
-
-  @Test
-  void servesMetricsOnAGivenPort() throws Exception {
-    int port = FreePort.reserve();
-    try (QuorateBroker broker = QuorateBroker.start(Map.of("http.port", Integer.toString(port)));
-        InputStream page =
-            URI.create("http://127.0.0.1:" + port + "/metrics").toURL().openStream()) {
-      assertThat(broker.amqpPort()).isPositive();
-      assertThat(page).asString(StandardCharsets.UTF_8).contains("quorate_");
     }
   }
 

@@ -87,7 +87,6 @@ class ReplacementTest extends ThreeServers {
 
   @Test
   void twoReplicasOfThreeAreANoticeAndNeitherNodeMayStop() throws Exception {
-    servesPages = true;
     List<Server> old = startAll();
     CommandCalls operator = new CommandCalls(old.get(0).node());
     await(() -> operator.succeed("cluster status").contains("Spare: 1 more node may fail"));

@@ -52,10 +52,6 @@ abstract class ThreeServers {
   @TempDir Path directory;
   final List<Integer> ports = ALL.stream().map(node -> FreePort.reserve()).toList();
   final String key = ClusterKey.create();
-
-  /** Whether the next servers open their ports for health checks and administration at once. */
-  boolean servesPages;
-
   private final List<Server> servers = new ArrayList<>();
   final Queue<String> lines = new ConcurrentLinkedQueue<>();
   final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
@@ -154,8 +150,7 @@ abstract class ThreeServers {
     new Thread(
             () -> {
               try {
-                server.started.complete(
-                    NodeAssembly.start(configuration, !servesPages, server.stop));
+                server.started.complete(NodeAssembly.start(configuration, true, server.stop));
               } catch (StartException | RuntimeException e) {
                 server.started.completeExceptionally(e);
               }

@@ -5,14 +5,12 @@ import io.netty.channel.ServerChannel;
 import io.quorate.admin.BoundedServerChannel;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.tls.ServerTls;
-import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
-import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.impl.transports.NioTransport;
 import io.vertx.core.impl.transports.TransportInternal;
 import io.vertx.core.net.KeyCertOptions;
@@ -25,8 +23,11 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Serves HTTP/1 on ports of a node, with one thread of its own, which must not block. */
-public final class WebServer implements AutoCloseable {
+/**
+ * Serves HTTP on ports of a node, with one thread, which must not block. Limits: 8 KiB for a path
+ * and for the headers, 60 s without a request, and a maximum number of connections for each port.
+ */
+final class WebServer implements AutoCloseable {
 
   private static final int LINE_BYTES = 8192;
 
@@ -69,22 +70,6 @@ public final class WebServer implements AutoCloseable {
     return vertx;
   }
 
-  /** Starts to listen with the limits of the HTTP API, and asks clients for their certificates. */
-  int listen(String host, int port, @Nullable ServerTls tls, int maxConnections, Router router)
-      throws IOException {
-    HttpServerOptions options =
-        new HttpServerOptions()
-            .setCompressionSupported(true)
-            .setMaxInitialLineLength(LINE_BYTES)
-            .setMaxHeaderSize(HEADER_BYTES)
-            .setIdleTimeout(IDLE_SECONDS);
-    TrustManager trust = tls == null ? null : tls.clientTrust();
-    if (trust != null) {
-      options.setTrustOptions(TrustOptions.wrap(trust)).setClientAuth(ClientAuth.REQUEST);
-    }
-    return listen(host, port, tls, maxConnections, options, router);
-  }
-
   /**
    * Starts to listen.
    *
@@ -94,23 +79,10 @@ public final class WebServer implements AutoCloseable {
    * @return the port
    * @throws IOException if the port is in use or the address is not one of this machine
    */
-  public int listen(
-      String host,
-      int port,
-      @Nullable ServerTls tls,
-      int maxConnections,
-      HttpServerOptions options,
-      Handler<HttpServerRequest> handler)
+  int listen(String host, int port, @Nullable ServerTls tls, int maxConnections, Router router)
       throws IOException {
     connectionLimit = maxConnections;
-    options.setHttp2ClearTextEnabled(false);
-    if (tls != null) {
-      options
-          .setSsl(true)
-          .setKeyCertOptions(KeyCertOptions.wrap(tls.keyManager()))
-          .setEnabledSecureTransportProtocols(Set.copyOf(tls.versions()));
-    }
-    HttpServer server = vertx.createHttpServer(options).requestHandler(handler);
+    HttpServer server = vertx.createHttpServer(options(tls)).requestHandler(router);
     try {
       return server
           .listen(port, host)
@@ -123,6 +95,27 @@ public final class WebServer implements AutoCloseable {
       throw new IOException(
           "cannot listen on %s:%d: %s".formatted(host, port, cause.getMessage()), cause);
     }
+  }
+
+  private static HttpServerOptions options(@Nullable ServerTls tls) {
+    HttpServerOptions options =
+        new HttpServerOptions()
+            .setHttp2ClearTextEnabled(false)
+            .setCompressionSupported(true)
+            .setMaxInitialLineLength(LINE_BYTES)
+            .setMaxHeaderSize(HEADER_BYTES)
+            .setIdleTimeout(IDLE_SECONDS);
+    if (tls != null) {
+      options
+          .setSsl(true)
+          .setKeyCertOptions(KeyCertOptions.wrap(tls.keyManager()))
+          .setEnabledSecureTransportProtocols(Set.copyOf(tls.versions()));
+      TrustManager trust = tls.clientTrust();
+      if (trust != null) {
+        options.setTrustOptions(TrustOptions.wrap(trust)).setClientAuth(ClientAuth.REQUEST);
+      }
+    }
+    return options;
   }
 
   @Override

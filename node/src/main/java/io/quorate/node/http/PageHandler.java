@@ -1,90 +1,116 @@
 package io.quorate.node.http;
 
+import static io.netty.handler.codec.http.HttpHeaderNames.ALLOW;
+import static io.netty.handler.codec.http.HttpHeaderNames.CONNECTION;
+import static io.netty.handler.codec.http.HttpHeaderNames.CONTENT_LENGTH;
+import static io.netty.handler.codec.http.HttpHeaderNames.CONTENT_TYPE;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpContent;
+import io.netty.handler.codec.http.DefaultHttpResponse;
+import io.netty.handler.codec.http.DefaultLastHttpContent;
+import io.netty.handler.codec.http.FullHttpRequest;
+import io.netty.handler.codec.http.FullHttpResponse;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.QueryStringDecoder;
-import io.vertx.core.Handler;
-import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpMethod;
-import io.vertx.core.http.HttpServerOptions;
-import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.http.HttpServerResponse;
-import io.vertx.core.http.HttpVersion;
-import io.vertx.core.net.impl.ConnectionBase;
+import io.netty.handler.timeout.ReadTimeoutException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Answers GET and HEAD with pages. One thread creates them, and Vert.x drops a request's body. */
-public final class PageHandler implements Handler<HttpServerRequest> {
+/** Handles the requests of one connection. */
+final class PageHandler extends SimpleChannelInboundHandler<FullHttpRequest> {
 
   private static final Logger LOG = LoggerFactory.getLogger(PageHandler.class);
 
-  private static final int LINE_BYTES = 4096;
-  private static final int HEADER_BYTES = 8192;
-  private static final int IDLE_SECONDS = 30;
-
   private final Map<String, PageSource> pages;
+  private boolean isSendingParts;
 
-  /**
-   * @param pages by path
-   */
-  public PageHandler(Map<String, PageSource> pages) {
-    this.pages = new TreeMap<>(pages);
-  }
-
-  /** The limits of the port, which needs no login. */
-  public static HttpServerOptions limits() {
-    return new HttpServerOptions()
-        .setMaxInitialLineLength(LINE_BYTES)
-        .setMaxHeaderSize(HEADER_BYTES)
-        .setReadIdleTimeout(IDLE_SECONDS);
+  PageHandler(Map<String, PageSource> pages) {
+    this.pages = pages;
   }
 
   @Override
-  public void handle(HttpServerRequest request) {
-    HttpServerResponse response = request.response();
-    if (response.writeQueueFull()) {
-      // The client asks for pages and does not read them. Vert.x's own close would wait for it.
-      ((ConnectionBase) request.connection()).channelHandlerContext().close();
+  protected void channelRead0(ChannelHandlerContext context, FullHttpRequest request) {
+    if (!context.channel().isWritable() || isSendingParts) {
+      context.close(); // it asks for pages and does not read them
       return;
     }
-    boolean isGet = request.method().equals(HttpMethod.GET);
+    boolean bad = request.decoderResult().isFailure();
+    boolean head = request.method().equals(HttpMethod.HEAD);
     Page page;
-    if (isGet || request.method().equals(HttpMethod.HEAD)) {
-      page = pageAt(request.uri());
-    } else {
+    if (bad) {
+      page = Page.text(400, "invalid HTTP request");
+    } else if (!head && !request.method().equals(HttpMethod.GET)) {
       page = Page.text(405, "unsupported method: expected GET or HEAD");
-      response.putHeader("allow", "GET, HEAD");
-    }
-    response.setStatusCode(page.status()).putHeader("content-type", page.contentType());
-    if (isGet && page.rest().hasNext()) {
-      response.setChunked(true);
-      sendParts(request, page.body(), page.rest(), Vertx.currentContext().owner());
     } else {
-      Buffer body = Buffer.buffer(page.body());
-      response.putHeader("content-length", Integer.toString(body.length())).end(body);
+      page = pageAt(request.uri());
     }
+    if (!head && page.rest().hasNext()) {
+      sendInParts(context, request, page);
+      return;
+    }
+    boolean keepAlive = !bad && HttpUtil.isKeepAlive(request);
+    FullHttpResponse response = response(page, head);
+    HttpUtil.setKeepAlive(response.headers(), HttpVersion.HTTP_1_1, keepAlive);
+    var written = context.writeAndFlush(response);
+    if (!keepAlive) {
+      written.addListener(ChannelFutureListener.CLOSE);
+    }
+  }
+
+  /** HTTP/1.0 has no chunks, so there the end of the connection is the end of the page. */
+  private void sendInParts(ChannelHandlerContext context, FullHttpRequest request, Page page) {
+    boolean hasChunks = request.protocolVersion().equals(HttpVersion.HTTP_1_1);
+    boolean keepAlive = hasChunks && HttpUtil.isKeepAlive(request);
+    var response =
+        new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(page.status()));
+    response.headers().set(CONTENT_TYPE, page.contentType());
+    HttpUtil.setTransferEncodingChunked(response, hasChunks);
+    HttpUtil.setKeepAlive(response, keepAlive);
+    isSendingParts = true;
+    context.write(response);
+    sendPart(context, page.body(), page.rest(), keepAlive);
   }
 
   /**
    * The next part is made when the socket has taken this one, and other connections had their turn.
    */
-  private static void sendParts(
-      HttpServerRequest request, String part, Iterator<String> rest, Vertx vertx) {
-    if (rest.hasNext()) {
-      request
-          .response()
-          .write(part)
-          .onSuccess(sent -> vertx.setTimer(1, id -> sendParts(request, rest.next(), rest, vertx)));
-    } else if (request.version() == HttpVersion.HTTP_1_0) {
-      // HTTP/1.0 has no chunks, so the end of the connection is the end of the page.
-      request.response().end(part).onComplete(sent -> request.connection().close());
-    } else {
-      request.response().end(part);
+  private void sendPart(
+      ChannelHandlerContext context, String part, Iterator<String> rest, boolean keepAlive) {
+    ByteBuf bytes = Unpooled.wrappedBuffer(part.getBytes(StandardCharsets.UTF_8));
+    if (!rest.hasNext()) {
+      isSendingParts = false;
+      context
+          .writeAndFlush(new DefaultLastHttpContent(bytes))
+          .addListener(
+              keepAlive ? ChannelFutureListener.CLOSE_ON_FAILURE : ChannelFutureListener.CLOSE);
+      return;
     }
+    Runnable next = () -> sendPart(context, rest.next(), rest, keepAlive);
+    context
+        .writeAndFlush(new DefaultHttpContent(bytes))
+        .addListener(
+            written -> {
+              if (written.isSuccess()) {
+                context.executor().schedule(next, 1, TimeUnit.MICROSECONDS);
+              } else {
+                context.close();
+              }
+            });
   }
 
   private Page pageAt(String uri) {
@@ -106,5 +132,32 @@ public final class PageHandler implements Handler<HttpServerRequest> {
       LOG.error("failed to create the page {}", uri, e);
       return Page.text(500, "failed to create the page; see the log of the node");
     }
+  }
+
+  private static FullHttpResponse response(Page page, boolean head) {
+    byte[] body = page.body().getBytes(StandardCharsets.UTF_8);
+    ByteBuf content = head ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(body);
+    FullHttpResponse response =
+        new DefaultFullHttpResponse(
+            HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(page.status()), content);
+    response
+        .headers()
+        .set(CONTENT_TYPE, page.contentType())
+        .setInt(CONTENT_LENGTH, body.length)
+        .remove(CONNECTION);
+    if (page.status() == 405) {
+      response.headers().set(ALLOW, "GET, HEAD");
+    }
+    return response;
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    if (cause instanceof IOException || cause instanceof ReadTimeoutException) {
+      LOG.debug("HTTP connection closed: {}", cause.toString());
+    } else {
+      LOG.warn("HTTP connection closed: {}", cause.toString());
+    }
+    context.close();
   }
 }

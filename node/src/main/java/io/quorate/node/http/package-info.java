@@ -1,6 +1,6 @@
 /**
- * The pages of a node for metrics and health checks. Depends on Vert.x, and on no other package of
- * Quorate.
+ * The HTTP server of a node: serves pages for GET and HEAD. Depends on Netty, and on no other
+ * package of Quorate.
  */
 @NullMarked
 package io.quorate.node.http;

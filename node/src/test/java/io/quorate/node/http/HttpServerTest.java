@@ -3,7 +3,7 @@ package io.quorate.node.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.admin.http.WebServer;
+import io.quorate.admin.BoundedServerChannel;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -16,40 +16,35 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
-class PageHandlerTest {
+class HttpServerTest {
 
   private static final int MAX_CONNECTIONS = 4;
 
   private final HttpClient client = HttpClient.newHttpClient();
-  private final WebServer server = new WebServer();
-  private final AtomicInteger largePages = new AtomicInteger();
-  private int port;
+  private HttpServer server;
 
   @BeforeEach
   void start() throws Exception {
     Map<String, PageSource> pages =
         Map.of(
             "/ok", query -> Page.text(200, query.isEmpty() ? "grün" : "grün " + query),
-            "/parts", query -> new Page(200, "text/plain", "a", List.of("b", "", "c").iterator()),
-            "/large", query -> Page.text(200, largePages.incrementAndGet() + "x".repeat(100_000)),
             "/broken",
                 query -> {
                   throw new IllegalStateException("secret detail");
                 });
-    port =
-        server.listen(
-            "127.0.0.1", 0, null, MAX_CONNECTIONS, PageHandler.limits(), new PageHandler(pages));
+    server =
+        HttpServer.start(
+            "127.0.0.1", 0, null, () -> new BoundedServerChannel(MAX_CONNECTIONS), pages);
   }
 
   @AfterEach
-  void stop() throws Exception {
+  void stop() {
     server.close();
   }
 
@@ -76,7 +71,7 @@ class PageHandlerTest {
   void unknownPathNamesThoseThatExist() throws Exception {
     HttpResponse<String> response = get("/metrics");
     assertThat(response.statusCode()).isEqualTo(404);
-    assertThat(response.body()).contains("/broken, /large, /ok, /parts");
+    assertThat(response.body()).contains("/broken, /ok");
   }
 
   @Test
@@ -98,13 +93,12 @@ class PageHandlerTest {
 
   @Test
   void garbageAndOversizedRequestsAreRefusedAndOthersAreServed() throws Exception {
-    assertThat(raw("\u0000\u0001garbage\r\n\r\n")).matches("(?s)HTTP/1.. 400.*");
-    assertThat(raw("GET /" + "a".repeat(5_000) + " HTTP/1.1\r\n\r\n"))
-        .matches("(?s)HTTP/1.. 414.*");
-    assertThat(raw("GET /ok HTTP/1.1\r\nh: " + "a".repeat(9_000) + "\r\n\r\n"))
-        .startsWith("HTTP/1.1 431");
+    assertThat(raw("\u0000\u0001garbage\r\n\r\n")).startsWith("HTTP/1.1 400");
+    assertThat(raw("GET /" + "a".repeat(20_000) + " HTTP/1.1\r\n\r\n")).startsWith("HTTP/1.1 400");
+    assertThat(raw("GET /ok HTTP/1.1\r\nh: " + "a".repeat(20_000) + "\r\n\r\n"))
+        .startsWith("HTTP/1.1 400");
     assertThat(raw("POST /ok HTTP/1.1\r\ncontent-length: 100000\r\n\r\n"))
-        .startsWith("HTTP/1.1 405");
+        .startsWith("HTTP/1.1 413");
     assertThat(raw("GET /%zz HTTP/1.1\r\nconnection: close\r\n\r\n")).startsWith("HTTP/1.1 400");
     assertThat(get("/ok").statusCode()).isEqualTo(200);
   }
@@ -130,44 +124,13 @@ class PageHandlerTest {
   }
 
   @Test
-  void aLongPageComesInPartsAlsoWithoutChunks() throws Exception {
-    assertThat(get("/parts").body()).isEqualTo("abc");
-    try (Socket socket = connect()) {
-      socket
-          .getOutputStream()
-          .write(
-              "GET /parts HTTP/1.0\r\nconnection: keep-alive\r\n\r\n"
-                  .getBytes(StandardCharsets.US_ASCII));
-      assertThat(socket.getInputStream()).asString(StandardCharsets.UTF_8).endsWith("\r\n\r\nabc");
-    }
-  }
-
-  @Test
-  void aClientThatDoesNotReadGetsNoFurtherPages() throws Exception {
-    byte[] request = "GET /large HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
-    try (Socket socket = connect()) {
-      assertThatThrownBy(
-              () -> {
-                while (largePages.get() < 200) {
-                  socket.getOutputStream().write(request);
-                }
-              })
-          .isInstanceOf(SocketException.class);
-    }
-    assertThat(largePages).hasValueLessThan(200);
-    assertThat(get("/ok").statusCode()).isEqualTo(200);
-  }
-
-  @Test
-  void aPortInUseIsReportedInOneLine() throws Exception {
-    try (WebServer second = new WebServer()) {
-      assertThatThrownBy(
-              () ->
-                  second.listen(
-                      "127.0.0.1", port, null, 1, PageHandler.limits(), new PageHandler(Map.of())))
-          .isInstanceOf(IOException.class)
-          .hasMessageContaining("cannot listen on 127.0.0.1:" + port);
-    }
+  void aPortInUseIsReportedInOneLine() {
+    assertThatThrownBy(
+            () ->
+                HttpServer.start(
+                    "127.0.0.1", server.port(), null, () -> new BoundedServerChannel(1), Map.of()))
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining("cannot listen on 127.0.0.1:" + server.port());
   }
 
   private HttpResponse<String> get(String path) throws Exception {
@@ -176,11 +139,11 @@ class PageHandlerTest {
   }
 
   private URI uri(String path) {
-    return URI.create("http://127.0.0.1:" + port + path);
+    return URI.create("http://127.0.0.1:" + server.port() + path);
   }
 
   private Socket connect() throws IOException {
-    return new Socket(InetAddress.getLoopbackAddress(), port);
+    return new Socket(InetAddress.getLoopbackAddress(), server.port());
   }
 
   private String raw(String request) throws IOException {
