@@ -30,6 +30,7 @@ final class KeptLoads {
               List.of(AMQP_091, AMQP_10, STREAMS),
               KeptLoads::clientProperties),
           Load.of("arguments", "decoded arguments", List.of(AMQP_091), KeptLoads::arguments),
+          Load.of("paused-groups", "[message groups]", List.of(AMQP_091), KeptLoads::pausedGroups),
           Load.of("unread-answers", "unread output of all", List.of(STOMP_12), KeptLoads::answers));
 
   private static final int OUTPUT_BUDGET = Stage.HEAP / 8;
@@ -120,6 +121,31 @@ final class KeptLoads {
           client.awaitAnswers();
         });
     cell.publishOneEach();
+  }
+
+  /** A worker is lost with one message of each group, so all groups wait for a retry at once. */
+  private static void pausedGroups(Cell<Amqp091Client> cell) throws IOException {
+    String queue = "retried";
+    int groups = cell.row.figure(0) - 1;
+    Amqp091Client worker = cell.assistant();
+    worker.declare(
+        queue,
+        Map.of(
+            "x-message-groups", true, "x-delayed-retry-type", "all", "x-delayed-retry-min", 2_000));
+    worker.bind(queue, queue);
+    for (int group = 1; group <= groups; group++) {
+      worker.useProperties(
+          new AMQP.BasicProperties.Builder().headers(Map.of("x-group", "g" + group)));
+      Ledger.Message message = cell.site().ledger().newMessage(100, queue);
+      worker.send(worker.register(message), message);
+      worker.await(() -> worker.unconfirmed.size() < 500);
+    }
+    worker.await(worker.unconfirmed::isEmpty);
+    worker.subscribe(queue, groups);
+    worker.receive(groups);
+    worker.close();
+    cell.publishOneEach();
+    cell.assistant().drain(queue);
   }
 
   /** No client reads before all have sent their requests. */
