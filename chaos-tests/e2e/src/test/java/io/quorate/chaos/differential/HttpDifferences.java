@@ -52,7 +52,7 @@ final class HttpDifferences {
           new Difference(
               "Some omitted fields, quoted numbers and content types are refused.",
               "Such requests are accepted.",
-              "Requests that an earlier release accepted must keep working.",
+              "Existing scripts for Quorate may send them.",
               m ->
                   (m.isAt(LOOSE) && m.is(OUTCOME, "400", "20."))
                       || (m.isAt(" as (text/plain|application/x-www)")

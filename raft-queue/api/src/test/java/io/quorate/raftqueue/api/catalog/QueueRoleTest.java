@@ -27,8 +27,8 @@ class QueueRoleTest {
   @ParameterizedTest
   @CsvSource({
     "ORDINARY,       +++++ +++ ++++ ++++, OWN",
-    "MQTT_SESSION,   +++++ ++- ++++ +++-, OWN",
-    "MQTT_SHARED,    +++++ ++- ++++ +++-, OWN",
+    "MQTT_SESSION,   +++++ ++- ++++ ++++, OWN",
+    "MQTT_SHARED,    +++++ ++- ++++ ++++, OWN",
     "RETAINED,       -+--- --- -+-- ----, MQTT_TOPICS",
     "WILL,           -+--- --- -+-- ----, MQTT_TOPICS",
     "PACKET_IDS,     -+--- --- -+-- ----, OWN",
