@@ -306,8 +306,12 @@ final class Workload {
 
   void checkAtRest() {
     // With tiny batches, operations and requests can be queued for seconds.
+    boolean isLate = !isAllAnswered();
     for (int tries = 0; tries < 1_000 && !isAllAnswered(); tries++) {
       time.pass(20_000);
+    }
+    if (isLate) {
+      time.pass(1_000_000); // The consumers hear of a deletion after its reply.
     }
     for (SimProcess process : sim.processes()) {
 
