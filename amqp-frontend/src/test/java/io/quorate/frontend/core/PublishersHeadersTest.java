@@ -25,6 +25,7 @@ import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -195,6 +196,17 @@ class PublishersHeadersTest extends ChannelFixture {
       assertThat(received).hasSameSizeAs(own);
       own.forEach((name, value) -> assertThat(received.get(name)).hasToString(value.toString()));
     }
+  }
+
+  @Test
+  void a_delay_of_months_or_years_waits() throws Exception {
+    for (long days : List.of(60L, 3_650L)) {
+      publish("", work, Map.of("x-delay", TimeUnit.DAYS.toMillis(days)));
+    }
+    publish("", work, Map.of("now", true));
+    assertThat(channel.basicGet(work, true).getProps().getHeaders()).containsKey("now");
+    assertThat(channel.basicGet(work, true)).isNull();
+    assertThat(channel.queuePurge(work).getMessageCount()).isEqualTo(2);
   }
 
   @Test

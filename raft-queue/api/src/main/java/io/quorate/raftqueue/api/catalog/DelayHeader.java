@@ -13,7 +13,6 @@ public final class DelayHeader {
   /** The type of the exchanges that delay messages. */
   public static final String EXCHANGE_TYPE = "x-delayed-message";
 
-  private static final long MAX_MS = (1L << 32) - 1;
   private static final Pattern DECIMAL = Pattern.compile("[+-]?[0-9]{1,32}(\\.[0-9]{1,32})?");
 
   private DelayHeader() {}
@@ -21,7 +20,7 @@ public final class DelayHeader {
   /**
    * Milliseconds that a message waits; 0 if the value is no delay. Text and fractions count, since
    * some clients can send nothing else. As with RabbitMQ's plugin, a delay that was served is
-   * negative, and a message whose delay is too long does not wait.
+   * negative. A number beyond ten years is something else of an application, such as a timestamp.
    */
   public static long millis(@Nullable Object value) {
     Object read = value instanceof byte[] text ? new String(text, StandardCharsets.UTF_8) : value;
@@ -31,7 +30,7 @@ public final class DelayHeader {
     } else if (read instanceof String text && DECIMAL.matcher(text).matches()) {
       millis = Double.parseDouble(text);
     }
-    return millis > 0 && (long) millis <= MAX_MS ? (long) millis : 0;
+    return millis > 0 && (long) millis <= QueueArgument.MAX_MILLIS ? (long) millis : 0;
   }
 
   /** Whether a message passes a delaying exchange: the first, or one further on its route. */
