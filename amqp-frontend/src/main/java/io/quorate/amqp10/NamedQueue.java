@@ -48,7 +48,7 @@ final class NamedQueue {
           if (exists()) {
             then.run();
           } else {
-            declare(node.durable() != 0, then);
+            declare(then);
           }
         });
   }
@@ -58,12 +58,13 @@ final class NamedQueue {
     prepare(source, () -> link.find(link.operations().readableQueue(name), then));
   }
 
-  private void declare(boolean isDurable, Runnable then) {
+  /** Few clients mark their terminus as durable, although their messages are. */
+  private void declare(Runnable then) {
     link.await(
         link.session
             .connection()
             .queues()
-            .declare(new NewQueue(name, isDurable, false, false, Map.of()))
+            .declare(new NewQueue(name, true, false, false, Map.of()))
             .handle(
                 (declared, error) -> {
                   if (error != null && !exists()) { // else another client was faster

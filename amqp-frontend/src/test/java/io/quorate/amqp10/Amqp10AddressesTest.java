@@ -74,7 +74,7 @@ class Amqp10AddressesTest extends Amqp10Conversation {
   }
 
   @Test
-  void a_plain_name_declares_a_queue_that_is_as_durable_as_the_terminus() throws Exception {
+  void a_plain_name_declares_a_durable_queue_whatever_the_terminus_says() throws Exception {
     receiver(0, queue + "%2Fa");
     attach(
         1,
@@ -96,7 +96,7 @@ class Amqp10AddressesTest extends Amqp10Conversation {
     assertThat(send(1, HELLO)).isEqualTo(new Accepted());
     detach(0, true);
     assertThat(channel.queueDeclarePassive(queue + "/a").getConsumerCount()).isZero();
-    channel.queueDeclare(queue + "/a", false, false, false, null); // fails if it is durable
+    channel.queueDeclare(queue + "/a", true, false, false, null); // fails unless it is durable
     assertThat(channel.queueDeclare(queue + "b", true, false, false, null).getMessageCount())
         .isOne();
     channel.queueDelete(queue + "/a");
