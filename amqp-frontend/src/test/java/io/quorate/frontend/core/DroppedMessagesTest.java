@@ -527,6 +527,25 @@ class DroppedMessagesTest {
   }
 
   @Test
+  void a_look_uses_up_no_attempt_and_begins_no_pause() throws Exception {
+    Map<String, Object> arguments =
+        Map.of(
+            "x-delivery-limit", 1, "x-delayed-retry-type", "all", "x-delayed-retry-min", 600_000);
+    channel.queueDeclare(name, true, false, false, arguments);
+    fill("", name, 1, 1);
+    AdminMessages admin = new AdminMessages(broker.queues(), SettingValues.DEFAULTS);
+    UserDefinition guest = Objects.requireNonNull(broker.queues().catalog().user("guest"));
+
+    for (int look = 0; look < 25; look++) {
+      assertThat(
+              admin.get(guest, "/", name, 9, 1 << 20, Messages.Release.REQUEUE, () -> true).get())
+          .hasSize(2)
+          .allMatch(one -> one.getDeliveryCount() == 0);
+    }
+    assertThat(channel.basicGet(name, true).getEnvelope().isRedeliver()).isTrue();
+  }
+
+  @Test
   void a_get_whose_caller_has_given_up_removes_nothing() throws Exception {
     channel.queueDeclare(name, true, false, false, null);
     fill("", name, 1, 1, 1);

@@ -244,7 +244,7 @@ public final class AdminMessages implements Messages {
 
   private CompletableFuture<List<Delivery>> answer(
       Got got, Release release, @Nullable Throwable error) {
-    CompletableFuture<?> released = error == null ? release(got, release) : giveBackUnseen(got);
+    CompletableFuture<?> released = release(got, error == null ? release : Release.REQUEUE);
     return broker
         .memory()
         .output()
@@ -287,7 +287,7 @@ public final class AdminMessages implements Messages {
                 got.watch.onDelivered(got.queue, delivery, true, false);
                 got.messages.add(convert(delivery));
                 got.consumer = result.consumer();
-                // Going on would show the messages twice, and use up their delivery limits.
+                // Going on would show the messages twice.
                 if (!got.positions.add(delivery.getPosition())) {
                   throw new RefusedException(
                       Reason.UNAVAILABLE,
@@ -322,19 +322,12 @@ public final class AdminMessages implements Messages {
           switch (release) {
             case ACK -> broker.ack(got.queue.ref(), got.consumer, positions, true, done);
             case REJECT -> broker.reject(got.queue.ref(), got.consumer, positions, done);
-            case REQUEUE -> broker.requeue(got.queue.ref(), got.consumer, positions, done);
+            // A look must not bring a message closer to its delivery limit, or begin a pause.
+            case REQUEUE ->
+                broker.giveBack(
+                    got.queue.ref(), got.consumer, positions, false, Feedbacks.UNSENT, done);
           }
         });
-  }
-
-  /** The caller gets none of the messages, so they must not come closer to their delivery limit. */
-  private CompletableFuture<?> giveBackUnseen(Got got) {
-    return got.messages.isEmpty()
-        ? CompletableFuture.completedFuture(null)
-        : await(
-            done ->
-                broker.giveBack(
-                    got.queue.ref(), got.consumer, got.positions(), false, Feedbacks.UNSENT, done));
   }
 
   @Override

@@ -9,7 +9,7 @@ public final class Feedbacks {
    */
   public static final Feedback FAILED = Feedback.newBuilder().setFailed(true).build();
 
-  /** Of a message that no client has got. Its requeue does not count against a delivery limit. */
+  /** Of a message that no consumer has got. Its requeue does not count against a delivery limit. */
   public static final Feedback UNSENT = Feedback.newBuilder().setIsUncounted(true).build();
 
   /**

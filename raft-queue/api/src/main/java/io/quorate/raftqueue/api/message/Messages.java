@@ -44,7 +44,7 @@ public interface Messages {
 
   /** What becomes of messages after a get. */
   enum Release {
-    /** They are ready again, flagged redelivered. */
+    /** They are ready again at once, flagged redelivered, and have used up no attempt. */
     REQUEUE,
     /** They are gone. */
     ACK,
