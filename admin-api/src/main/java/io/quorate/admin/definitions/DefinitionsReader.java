@@ -17,7 +17,9 @@ import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.InternalQueues;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.RabbitMqPolicies;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.cluster.Release;
@@ -30,7 +32,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.ListIterator;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -104,6 +108,7 @@ final class DefinitionsReader {
   private final Set<Resource> leftOut = new HashSet<>();
 
   private String version = "";
+  private String product = "";
   private int ofOtherVhosts;
   private int globalParameters;
   private boolean isOfOneVhost;
@@ -167,6 +172,9 @@ final class DefinitionsReader {
       report.addWarning(
           "%d definitions of other virtual hosts are left out".formatted(ofOtherVhosts));
     }
+    if (isExport() && !product.equals(DefinitionsWriter.PRODUCT)) {
+      narrowPolicies();
+    }
     definitions.replaceAll(this::withClassicType);
     definitions.sort(Definition.ORDER); // stable
     return definitions;
@@ -188,6 +196,8 @@ final class DefinitionsReader {
       String section = in.nextName();
       if (section.matches("rabbit(mq)?_version") && in.peek() == JsonToken.STRING) {
         version = in.nextString();
+      } else if (section.equals("product_name") && in.peek() == JsonToken.STRING) {
+        product = in.nextString();
       } else if (SECTIONS.contains(section) && in.peek() == JsonToken.BEGIN_ARRAY) {
         in.beginArray();
         for (int index = 0; in.hasNext(); index++) {
@@ -386,6 +396,37 @@ final class DefinitionsReader {
         PolicyItem.describe(in, name, isOperator),
         new CatalogChange.PutPolicy(
             new PolicyItem(item, report::addWarning).toPolicy(in, name, isOperator)));
+  }
+
+  /** A policy that the cluster has already keeps its queues, which may rely on it by now. */
+  private void narrowPolicies() {
+    Map<PolicyDefinition, List<PolicyDefinition>> replacements =
+        RabbitMqPolicies.narrow(
+            definitions.stream().map(Definition::policy).filter(Objects::nonNull).toList());
+    for (ListIterator<Definition> all = definitions.listIterator(); all.hasNext(); ) {
+      Definition read = all.next();
+      PolicyDefinition policy = read.policy();
+      List<PolicyDefinition> narrowed = policy == null ? null : replacements.get(policy);
+      if (policy == null || narrowed == null || isStoredAlike(policy)) {
+        continue;
+      }
+      all.remove();
+      for (PolicyDefinition one : narrowed) {
+        String name = PolicyItem.describe(one.vhost(), one.name(), one.operator());
+        all.add(new Definition(read.kind(), name, new CatalogChange.PutPolicy(one), read.line()));
+      }
+      report.addWarning(
+          "%s gets the apply-to '%s', because RabbitMQ applies it to no queue whose type lacks one of its keys"
+              .formatted(read.name(), narrowed.get(0).appliesTo()));
+    }
+  }
+
+  private boolean isStoredAlike(PolicyDefinition policy) {
+    PolicyDefinition stored =
+        broker.catalog().policyNamed(policy.vhost(), policy.name(), policy.operator());
+    return stored != null
+        && stored.appliesTo().equals(policy.appliesTo())
+        && stored.settings().keySet().equals(policy.settings().keySet());
   }
 
   // ---- exchanges, queues, bindings

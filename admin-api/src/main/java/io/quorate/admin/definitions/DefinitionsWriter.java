@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
 /** Writes the catalog as RabbitMQ exports its definitions, one definition after the other. */
 final class DefinitionsWriter {
 
+  static final String PRODUCT = "Quorate";
+
   /** Names of exchanges and queues that clients cannot declare. */
   private static final String RESERVED = "amq.";
 
@@ -77,7 +79,7 @@ final class DefinitionsWriter {
     // readers know by it which keys to expect
     out.name("rabbit_version").value(Release.RABBITMQ_VERSION);
     out.name("rabbitmq_version").value(Release.RABBITMQ_VERSION);
-    out.name("product_name").value("Quorate");
+    out.name("product_name").value(PRODUCT);
     out.name("product_version").value(Release.THIS.version());
     out.name("rabbitmq_definition_format").value(vhost == null ? "cluster" : "single_virtual_host");
     if (vhost == null) {

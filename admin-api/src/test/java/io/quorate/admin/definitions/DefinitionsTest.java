@@ -132,6 +132,32 @@ class DefinitionsTest {
     assertThat(report.warnings()).noneMatch(text -> text.matches(".*(shovel|federat).*"));
   }
 
+  private static String withQuorumPolicy(String writer) {
+    return ("{%s'policies':[{'vhost':'/','name':'p','pattern':'.*','definition':{'delivery-limit':5,'message-ttl':9,'alternate-exchange':'x'}}]}")
+        .formatted(writer)
+        .replace('\'', '"');
+  }
+
+  @Test
+  void aPolicyOfRabbitMqSparesTheQueuesThatItSparedThere() {
+    String file = withQuorumPolicy("'rabbit_version':'4.2.4',");
+
+    assertThat(read(file, APPLY).warnings()).anyMatch(text -> text.contains("'quorum_queues'"));
+    assertThat(cluster.catalog.policies())
+        .map(policy -> policy.name() + ": " + policy.appliesTo())
+        .containsExactlyInAnyOrder("p: quorum_queues", "p (exchanges): exchanges");
+    assertThat(counts(read(file, APPLY))).contains("policies 0 0 2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "'rabbit_version':'4.2.4','product_name':'Quorate',"})
+  void aPolicyOfAnotherFileAndAStoredOneKeepTheirQueues(String writer) {
+    read(withQuorumPolicy(writer), APPLY);
+    read(withQuorumPolicy("'rabbit_version':'4.2.4',"), APPLY);
+
+    assertThat(cluster.catalog.policies()).map(PolicyDefinition::appliesTo).containsExactly("all");
+  }
+
   @Test
   void propertiesOfVirtualHostsAreKept() {
     read(file("rabbitmq-4.2"), APPLY);

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.RabbitMqPolicies;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -12,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -25,24 +25,6 @@ import org.jspecify.annotations.Nullable;
 record Export(JsonNode file, Map<String, Topology> all) {
 
   private static final Set<String> HELD = Set.of(Bridges.SHOVEL, "federation-upstream");
-
-  // RabbitMQ applies no part of a policy to a queue whose type lacks one of its keys.
-  private static final Set<String> NOT_CLASSIC =
-      Set.of(
-          "delivery-limit",
-          "dead-letter-strategy",
-          "max-in-memory-length",
-          "max-in-memory-bytes",
-          "target-group-size");
-  private static final Set<String> NOT_QUORUM =
-      Set.of(
-          "queue-mode",
-          "ha-mode",
-          "ha-params",
-          "ha-sync-mode",
-          "ha-promote-on-shutdown",
-          "ha-promote-on-failure",
-          "queue-master-locator");
 
   static final String OPERATOR_POLICY = "operator_policy";
   static final String ALTERNATE = "alternate-exchange";
@@ -81,10 +63,6 @@ record Export(JsonNode file, Map<String, Topology> all) {
         target(value),
         value.path("priority").asInt(),
         RabbitSide.table(value.path("definition")));
-  }
-
-  static boolean isOfExchanges(String key) {
-    return key.equals(ALTERNATE) || PolicyDefinition.OF_FEDERATION.contains(key);
   }
 
   /**
@@ -175,30 +153,30 @@ record Export(JsonNode file, Map<String, Topology> all) {
     return queue != null && queue.isShared() && !queue.autoDelete();
   }
 
+  /** The plan and the ledger read the file, so it gets the policies that the import would store. */
   private void narrowPolicies() {
-    Set<JsonNode> withExchangeKeys =
-        section("policies").stream()
-            .filter(policy -> federates(policy) || policy.path("definition").has(ALTERNATE))
-            .map(policy -> policy.path("vhost"))
-            .collect(Collectors.toSet());
-    for (JsonNode policy : section("policies")) {
-      boolean wasForAll = target(policy).equals("all");
-      narrow(policy);
-      if (wasForAll
-          && target(policy).endsWith("_queues")
-          && withExchangeKeys.contains(policy.path("vhost"))) {
-        ObjectNode rest = policy.deepCopy();
-        ((ArrayNode) file.path("policies"))
-            .add(
-                rest.put("name", policy.path("name").asText() + " (exchanges)")
-                    .put("apply-to", "exchanges"));
-      }
-    }
     for (JsonNode item : parameters(OPERATOR_POLICY)) {
-      ObjectNode policy = table(item.path("value"));
-      policy.set("definition", table(policy.path("definition")));
-      narrow(policy);
-      ((ObjectNode) item).set("value", policy);
+      ObjectNode value = table(item.path("value"));
+      value.set("definition", table(value.path("definition")));
+      ((ObjectNode) item).set("value", value);
+    }
+    Map<PolicyDefinition, List<PolicyDefinition>> replacements =
+        RabbitMqPolicies.narrow(policies());
+    for (JsonNode item : parameters(OPERATOR_POLICY)) {
+      ObjectNode value = (ObjectNode) item.path("value");
+      replacements
+          .getOrDefault(policy(item, value, true), List.of())
+          .forEach(one -> value.put("apply-to", one.appliesTo()));
+    }
+    for (JsonNode item : section("policies")) {
+      PolicyDefinition policy = policy(item, item, false);
+      for (PolicyDefinition one : replacements.getOrDefault(policy, List.of())) {
+        ObjectNode node =
+            one.name().equals(policy.name())
+                ? (ObjectNode) item
+                : ((ArrayNode) file.path("policies")).addObject().setAll((ObjectNode) item);
+        node.put("name", one.name()).put("apply-to", one.appliesTo());
+      }
     }
   }
 
@@ -218,24 +196,6 @@ record Export(JsonNode file, Map<String, Topology> all) {
 
   static boolean federates(JsonNode policy) {
     return PolicyDefinition.OF_FEDERATION.stream().anyMatch(policy.path("definition")::has);
-  }
-
-  /** Leaves a policy only the types of queues to which RabbitMQ applies it. */
-  private static void narrow(JsonNode policy) {
-    String target = target(policy);
-    boolean fitsClassic = NOT_CLASSIC.stream().noneMatch(policy.path("definition")::has);
-    boolean fitsQuorum = NOT_QUORUM.stream().noneMatch(policy.path("definition")::has);
-    if ((fitsClassic && fitsQuorum) || !(target.equals("all") || target.endsWith("queues"))) {
-      return;
-    }
-    // No stream takes a policy with such keys, so that target stands for no queue at all.
-    String narrowed = target.equals("all") ? "exchanges" : "streams";
-    if (fitsClassic && !target.equals("quorum_queues")) {
-      narrowed = "classic_queues";
-    } else if (fitsQuorum && !target.equals("classic_queues")) {
-      narrowed = "quorum_queues";
-    }
-    ((ObjectNode) policy).put("apply-to", narrowed);
   }
 
   /** For a queue or an exchange that the start replaces. The import would say that it stays. */

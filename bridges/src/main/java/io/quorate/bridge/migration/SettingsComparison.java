@@ -181,7 +181,7 @@ final class SettingsComparison {
     }
     PolicyDefinition there = host.find(named, false);
     PolicyDefinition here = host.choice.policy(exchange);
-    if (differ(there, here, Export::isOfExchanges)) {
+    if (differ(there, here, PolicyDefinition::isOfExchanges)) {
       note(
           harms,
           Obstacles.name("exchange", exchange.vhost(), exchange.name()),

@@ -100,6 +100,10 @@ public record PolicyDefinition(
     return row == null ? key.equals(TRASH) : row.validValues().type() == Boolean.class;
   }
 
+  public static boolean isOfExchanges(String key) {
+    return key.equals("alternate-exchange") || OF_FEDERATION.contains(key);
+  }
+
   /** Whether a policy with these keys passes over all classic and quorum queues. */
   public static boolean isForStreams(Set<String> keys) {
     return !Collections.disjoint(keys, OF_STREAMS_ONLY);

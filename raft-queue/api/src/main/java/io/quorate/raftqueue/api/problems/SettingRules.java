@@ -125,10 +125,6 @@ final class SettingRules {
         .orElse(hasPrefix ? unknown : null);
   }
 
-  static boolean isOfExchanges(String key) {
-    return key.equals(ALTERNATE) || PolicyDefinition.OF_FEDERATION.contains(key);
-  }
-
   private static boolean isTuning(String key) {
     return PolicyDefinition.WITHOUT_EFFECT.contains(key)
         || PolicyDefinition.OF_MISSING_FEATURES.contains(key);

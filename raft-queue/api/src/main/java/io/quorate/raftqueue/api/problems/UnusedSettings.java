@@ -101,7 +101,7 @@ public final class UnusedSettings {
   public List<String> warningsOf(PolicyDefinition policy) {
     if (policy.appliesTo().equals("exchanges")) {
       return policy.settings().keySet().stream()
-          .filter(key -> !SettingRules.isOfExchanges(key))
+          .filter(key -> !PolicyDefinition.isOfExchanges(key))
           .sorted()
           .map(key -> key + " has no effect, because the policy applies only to exchanges")
           .toList();
