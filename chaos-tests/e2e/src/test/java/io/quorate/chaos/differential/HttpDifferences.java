@@ -22,7 +22,7 @@ final class HttpDifferences {
           + "|messages_(ready|unacknowledged)_ram|(recv|send)_oct.*|user_who_performed_action";
 
   private static final String ONLY_IN_QUORATE =
-      "dropped\\..*|problem(_severity)?|leader|members|online|protocol"
+      "dropped\\..*|problem(_severity)?|leader|members|online|protocol|retry_counts"
           + "|oldest_message_seconds|time_in_queue.*"
           + "|(incoming|outgoing|deliveries|publishes)\\..*";
 
