@@ -14,7 +14,7 @@ final class SettingsGenerator {
 
   private static final Pattern OF_OPERATORS =
       Pattern.compile(
-          "message-ttl|expires|max-length.*|overflow|delivery-limit|consumer-timeout|delayed-retry-m..|max-delivery-rate|cache-.*");
+          "message-ttl|expires|max-length.*|overflow|delivery-limit|consumer-timeout|delayed-retry-.*|max-delivery-rate|cache-.*");
   private static final int HOUR_MS = 3_600_000;
 
   private final Dice dice;
@@ -70,14 +70,7 @@ final class SettingsGenerator {
       case DEAD_LETTERS -> deadLettersTo(dice.oneOf(targets));
       case DELIVERY_LIMIT -> Map.of("delivery-limit", dice.number(0, 1, 2, 5));
       case CONSUMER_TIMEOUT -> Map.of("consumer-timeout", dice.number(500, 1_000));
-      case DELAYED_RETRY ->
-          Map.of(
-              "delayed-retry-type",
-              dice.text("all", "failed", "returned", "disabled"),
-              "delayed-retry-min",
-              dice.number(20, 200),
-              "delayed-retry-max",
-              500);
+      case DELAYED_RETRY -> retryPauses();
       case DELIVERY_RATE -> Map.of("max-delivery-rate", batch * dice.number(5, 20));
       case DEDUPLICATION ->
           dice.oneOf(
@@ -103,6 +96,19 @@ final class SettingsGenerator {
               "random");
       default -> Map.of();
     };
+  }
+
+  /** Only short pauses have the room to grow by a factor. */
+  private Map<String, Object> retryPauses() {
+    String type = dice.text("all", "failed", "returned", "disabled");
+    int minMs = dice.number(20, 200);
+    Map<String, Object> keys =
+        Action.tableOf(
+            "delayed-retry-type", type, "delayed-retry-min", minMs, "delayed-retry-max", 500);
+    if (minMs < 100) {
+      keys.putAll(Map.of("delayed-retry-multiplier", 3, "delayed-retry-jitter", "0.5"));
+    }
+    return keys;
   }
 
   private Map<String, Object> argumentsOnly(Feature feature, boolean isClassic) {
