@@ -50,7 +50,8 @@ final class CommandLineOptions {
 
   @Option(
       names = "--check-config",
-      description = "Check the configuration, print the settings that are set, and exit.")
+      description =
+          "Check the configuration and its keys, print the settings that are set, and exit.")
   boolean checkConfig;
 
   @Option(

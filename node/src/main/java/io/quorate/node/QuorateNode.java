@@ -13,6 +13,7 @@ import io.quorate.raftqueue.cluster.ClusterMember;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +30,8 @@ public final class QuorateNode {
     } catch (ConfigurationException e) {
       code = ExitCode.CONFIGURATION;
       e.problems().forEach(problem -> System.err.println("quorate-node: " + problem));
-      System.err.println("quorate-node --help-config lists all settings.");
+      System.err.println(
+          "quorate-node --help-config lists all settings, and the upgrade notes list the removed ones.");
     }
     if (configuration != null) {
       try {
@@ -76,9 +78,18 @@ public final class QuorateNode {
       if (advice != null) {
         out.println("warning: " + advice);
       }
+      requireUsableKeys(configuration);
       return null;
     }
     return configuration;
+  }
+
+  private static void requireUsableKeys(Configuration configuration) throws ConfigurationException {
+    try {
+      NodeKeys.open(configuration);
+    } catch (StartException e) {
+      throw new ConfigurationException(List.of(String.valueOf(e.getMessage())));
+    }
   }
 
   private static @Nullable String findUpgradeAdvice(Path dataDir) {

@@ -1,5 +1,7 @@
 package io.quorate.node;
 
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,9 +11,13 @@ import io.quorate.node.config.Configuration;
 import io.quorate.node.config.ConfigurationException;
 import io.quorate.node.config.NodeSettings;
 import io.quorate.node.lifecycle.ExitCode;
+import io.quorate.raftqueue.tls.ClusterKey;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -71,6 +77,27 @@ class CommandLineOptionsTest {
     refused("unknown argument 'start'", "start");
     refused("--amqp-port", "--amqp-port");
     refused("unknown setting 'amqp.prot'. Did you mean 'amqp.port'?", "--set", "amqp.prot=1");
+  }
+
+  @Test
+  void theCheckReadsTheKeysAsAStartDoes() throws Exception {
+    Path key = Files.writeString(directory.resolve("key.pem"), ClusterKey.create(), UTF_16);
+    String missing = directory.resolve("missing.pem").toString();
+
+    assertThatThrownBy(() -> check("--cluster-key", key.toString()))
+        .hasMessageContainingAll("cluster.key", "UTF-8");
+    assertThatThrownBy(() -> check("--tls-certificate", missing, "--tls-key", missing))
+        .hasMessageContaining(missing);
+    Files.writeString(key, ClusterKey.create());
+    assertThat(check("--cluster-key", key.toString())).contains("cluster.key");
+  }
+
+  private String check(String... flags) throws ConfigurationException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    Stream<String> first = Stream.of("--check-config", "--data-dir", directory.toString());
+    String[] arguments = Stream.concat(first, Stream.of(flags)).toArray(String[]::new);
+    QuorateNode.configure(arguments, Map.of(), new PrintStream(out, true, UTF_8));
+    return out.toString(UTF_8);
   }
 
   @Test

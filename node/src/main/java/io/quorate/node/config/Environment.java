@@ -66,7 +66,8 @@ final class Environment {
       builder.problem(source + ": unknown setting. Did you mean '" + PREFIX + near.get() + "'?");
     } else if (known.stream().anyMatch(one -> hasSameFirstOrLastWord(name, one))) {
       builder.warn(
-          source + " has no effect: expected one of the settings of 'quorate-node --help-config'");
+          source
+              + " has no effect: expected one of the settings of 'quorate-node --help-config'. The upgrade notes list the removed ones");
     }
   }
 
