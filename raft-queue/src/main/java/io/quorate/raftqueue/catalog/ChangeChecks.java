@@ -120,7 +120,7 @@ final class ChangeChecks {
         && catalog.membership().level() < Release.LEVEL_5) {
       throw new RefusedException(
           RefusedException.Reason.PRECONDITION_FAILED,
-          "retry-counts 'failures' needs all nodes on this release: run 'quorate cluster upgrade'");
+          "retry-counts 'failures' needs feature level 5: when all nodes run this release, run 'quorate cluster upgrade'");
     }
     return requireFit(CatalogCodec.encode(change));
   }

@@ -118,7 +118,8 @@ public final class QueueArguments {
 
   static Refused needsUpgrade(String name) {
     return Refusals.precondition(
-        "'%s' needs all nodes on this release: run 'quorate cluster upgrade'".formatted(name));
+        "'%s' needs feature level 5: when all nodes run this release, run 'quorate cluster upgrade'"
+            .formatted(name));
   }
 
   /**

@@ -94,7 +94,7 @@ public final class TextFile {
     if (isInvalid || zero >= 0) {
       String valid = zero < 0 ? text : text.substring(0, zero);
       throw new UnreadableException(
-          "%sline %d: the text is not %s (byte 0x%02X). Save the file as UTF-8"
+          "%sline %d: the text is not %s (byte 0x%02X). Save or send it as UTF-8"
               .formatted(source, (valid + ".").lines().count(), charset, zero < 0 ? in.get() : 0));
     }
     return text.indexOf('\uFEFF') < 0 ? text : BYTE_ORDER_MARKS.matcher(text).replaceAll("");

@@ -47,7 +47,7 @@ class TextFileTest {
     Path file = directory.resolve("a.conf");
     Files.write(file, "a\r\nb\r\nä".getBytes(StandardCharsets.ISO_8859_1));
     assertThatThrownBy(() -> TextFile.read(file))
-        .hasMessage(file + ", line 3: the text is not UTF-8 (byte 0xE4). Save the file as UTF-8");
+        .hasMessage(file + ", line 3: the text is not UTF-8 (byte 0xE4). Save or send it as UTF-8");
   }
 
   @Test
