@@ -293,7 +293,7 @@ class CommandLineTest {
             b
             """);
     assertThat(done("message", "get", "gotten", "--ack"))
-        .isEqualTo("Message 1, requeued 1 time, key gotten, 1 byte\na\n");
+        .isEqualTo("Message 1, redelivered, key gotten, 1 byte\na\n");
     assertThat(done("message", "get", "gotten", "--reject")).contains("\nb\n");
     // A dead letter is shown in its queue until its target has confirmed it.
     NodeFixture.awaitAsserted(

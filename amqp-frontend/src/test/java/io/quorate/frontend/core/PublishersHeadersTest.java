@@ -244,7 +244,7 @@ class PublishersHeadersTest extends ChannelFixture {
       assertThat(awaitHeaders()).containsEntry("x-delay", -20L);
     }
     for (Object none :
-        List.of(1L << 32, "9".repeat(30), Double.NaN, Double.POSITIVE_INFINITY, true)) {
+        List.of(315_360_000_001L, "9".repeat(30), Double.NaN, Double.POSITIVE_INFINITY, true)) {
       publish(work, "", Map.of("x-delay", none));
       assertThat(awaitHeaders().get("x-delay")).hasToString(none.toString());
     }
