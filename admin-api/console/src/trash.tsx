@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import { call, useFigures } from './api'
 import { bytes, count, moment, plural, settingLines } from './format'
-import { Dialog, Form, Problem, Question, Table, Text } from './parts'
+import { Choice, Dialog, Form, Problem, Question, Table, Text } from './parts'
 import { link } from './route'
 
 export interface Entry {
@@ -29,9 +29,9 @@ export const TRASH = 'quorate/v1/trash'
 
 const CAUSES = { purged: 'Purged', deleted: 'Deleted', expired: 'Expired', auto_deleted: 'Auto-deleted', vhost_deleted: 'Deleted with its virtual host' }
 
-/** Begins a restore. Returns a sentence if bindings could not return. */
-export async function restore(id: string, to = '') {
-  const begun = await call<{ entry: Entry; bindings_skipped: number; reasons: string[] }>('POST', `${TRASH}/${id}/restore`, { to })
+/** Begins a restore, which waits for that of the entry `after`. Returns a sentence if bindings could not return. */
+export async function restore(id: string, to = '', after = '') {
+  const begun = await call<{ entry: Entry; bindings_skipped: number; reasons: string[] }>('POST', `${TRASH}/${id}/restore`, { to, after })
   return begun.bindings_skipped === 0 ? '' : `${plural(begun.bindings_skipped, 'binding')} of ${begun.entry.target} could not return: ${begun.reasons.join('; ')}.`
 }
 
@@ -50,15 +50,39 @@ function State({ entry }: { entry: Entry }) {
   }
 }
 
-function Restoration({ entry, onClose }: { entry: Entry; onClose: (warning?: string) => void }) {
+/** The entries of the same queue that still wait for a restore, the oldest first. */
+const keptOfQueue = (entry: Entry, all: Entry[]) =>
+  all.filter((one) => one.state === 'kept' && one.remaining > 0 && one.queue === entry.queue && one.vhost === entry.vhost && one.vhost_deleted === entry.vhost_deleted).reverse()
+
+const remainingOf = (entries: Entry[]) => plural(entries.reduce((sum, one) => sum + one.remaining, 0), 'message')
+
+function Restoration({ entry, ofQueue, onClose }: { entry: Entry; ofQueue: Entry[]; onClose: (warning?: string) => void }) {
   const bindings = useFigures<Entry>(`${TRASH}/${entry.id}`, 60_000).value?.bindings
   const [to, setTo] = useState('')
+  const [scope, setScope] = useState('entry')
+  const ofCause = ofQueue.filter((one) => one.cause === entry.cause)
+  const scopes: [string, string, Entry[]][] = [['entry', 'Only this entry', [entry]]]
+  if (ofCause.length > 1 && ofCause.length < ofQueue.length) {
+    scopes.push(['cause', `All ${count(ofCause.length)} entries of the queue with this cause`, ofCause])
+  }
+  if (ofQueue.some((one) => one.id !== entry.id)) {
+    scopes.push(['queue', 'All entries of the queue', ofQueue])
+  }
+  const chosen = scopes.find(([key]) => key === scope)?.[2] ?? [entry]
+  const restoreChosen = async () => {
+    const warnings = []
+    for (const [at, one] of chosen.entries()) {
+      warnings.push(await restore(one.id, to, chosen[at - 1]?.id))
+    }
+    onClose(warnings.find(Boolean))
+  }
   const settings = settingLines(entry.arguments).replaceAll('\n', ', ')
   return (
     <Dialog title={`Restore ${entry.queue}`} onClose={onClose}>
       <p class="quiet">The queue had {bindings ? plural(bindings.length, 'binding') : '…'} and {settings ? `the arguments ${settings}` : 'no arguments'}.</p>
       {entry.vhost_deleted && <p>Its virtual host was deleted. The users of a new virtual host {entry.vhost} will be able to read the messages.</p>}
-      <Form action={async () => onClose(await restore(entry.id, to))} submit={`Restore ${plural(entry.remaining, 'message')}`} onCancel={onClose}>
+      <Form action={restoreChosen} submit={`Restore ${remainingOf(chosen)}`} onCancel={onClose}>
+        {scopes.length > 1 && <Choice label="Entries, the oldest first" value={scope} onValue={setScope} options={scopes.map(([key, name, entries]) => [key, `${name}: ${remainingOf(entries)}`])} />}
         <Text label="Another name" value={to} onValue={setTo} hint="Leave it empty for the old queue. A missing queue is declared." />
       </Form>
     </Dialog>
@@ -108,7 +132,7 @@ export function Trash() {
           },
         ]}
       />
-      {restored && <Restoration entry={restored} onClose={close} />}
+      {restored && <Restoration entry={restored} ofQueue={keptOfQueue(restored, trash.value?.entries ?? [])} onClose={close} />}
       {dropped && (
         <Question title={`Drop the entry of ${dropped.queue}?`} submit="Drop for ever" action={() => call('DELETE', `${TRASH}/${dropped.id}`)} onClose={close}>
           This removes <strong>{plural(dropped.remaining, 'message')}</strong> for ever.

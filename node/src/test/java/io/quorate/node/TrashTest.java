@@ -50,6 +50,36 @@ class TrashTest extends ThreeNodeFixture {
   }
 
   @Test
+  void oneCommandRestoresAllEntriesOfAQueueInTheirOrder() throws Exception {
+    List<String> all = numbers(3_003);
+    for (List<String> part :
+        List.of(all.subList(0, 3_000), all.subList(3_000, 3_002), all.subList(3_002, 3_003))) {
+      declare("thrice", null, part);
+      channel.queuePurge("thrice");
+    }
+    declare("thrice", null, List.of("latest"));
+    channel.queueDelete("thrice");
+    String oldest = entries("thrice").get(3).get("id").getAsString();
+    String newer = entries("thrice").get(2).get("id").getAsString();
+
+    String report = quorate.succeed("trash restore thrice");
+    assertThat(report).contains("1 of 1", "3,003 more messages of this queue in 3 other entries");
+    assertThat(drain("thrice")).containsExactly("latest");
+    assertThat(quorate.fail("trash restore thrice --cause purge")).contains("[deleted, purged]");
+    assertThat(
+            api.send(
+                    "POST",
+                    "quorate/v1/trash/" + oldest + "/restore",
+                    "{\"after\": \"" + newer + "\"}")
+                .body())
+        .contains("expected an entry that is older than " + oldest);
+
+    assertThat(runPrintedCommand(report)).doesNotContain("more message");
+    assertThat(drain("thrice")).isEqualTo(all);
+    assertThat(runPrintedCommand(report)).contains("had returned before");
+  }
+
+  @Test
   void aDeletedQueueReturnsWithArgumentsBindingsAndProperties() throws Exception {
     declare("ranked", Map.of("x-max-priority", 5), List.of("acked", "unacked"));
     channel.exchangeDeclare("gone", "fanout", true, true, null);

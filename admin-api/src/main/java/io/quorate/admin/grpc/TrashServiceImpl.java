@@ -27,7 +27,8 @@ record TrashServiceImpl(Services services) implements Methods.Service {
             (request, call) -> trash(call).show(request.getId()))
         .addCopying(
             TrashServiceGrpc.getRestoreTrashEntryMethod(),
-            (request, call) -> trash(call).restore(request.getId(), request.getTo()))
+            (request, call) ->
+                trash(call).restore(request.getId(), request.getTo(), request.getAfter()))
         .add(
             TrashServiceGrpc.getDropTrashEntriesMethod(),
             (request, call) -> trash(call).drop(request.getIdsList()))

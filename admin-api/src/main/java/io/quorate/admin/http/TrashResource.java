@@ -45,10 +45,15 @@ record TrashResource(Services services) implements Routes.Resource {
             all + "/:id/restore",
             Operation.RESTORE_TRASH_ENTRY,
             "begins to restore an entry of the trash")
-        .body("to string?")
+        .body("to string?", "after string?")
         .oneLater(
             RestoreView.class,
-            call -> trash(call).restore(call.path("id"), call.body().text("to", "")));
+            call ->
+                trash(call)
+                    .restore(
+                        call.path("id"),
+                        call.body().text("to", ""),
+                        call.body().text("after", "")));
     routes
         .delete(
             all + "/:id", Operation.DROP_TRASH_ENTRIES, "removes an entry of the trash for ever")

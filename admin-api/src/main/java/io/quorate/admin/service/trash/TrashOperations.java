@@ -147,8 +147,16 @@ public record TrashOperations(Services services, UserDefinition user) {
 
   /**
    * @param to empty for the target of a restore under way, or else the old name
+   * @param after an older entry whose restore has to end first; empty for none
    */
-  public CompletableFuture<RestoreView> restore(String id, String to) {
+  public CompletableFuture<RestoreView> restore(String id, String to, String after) {
+    return after.isEmpty()
+        ? restoreAfter(id, to, null)
+        : get(after).thenCompose(older -> restoreAfter(id, to, older));
+  }
+
+  private CompletableFuture<RestoreView> restoreAfter(
+      String id, String to, @Nullable TrashEntry after) {
     return get(id)
         .thenApply(this::requireRightToEmpty)
         .thenCompose(
@@ -165,14 +173,14 @@ public record TrashOperations(Services services, UserDefinition user) {
               }
               return new TargetPreparation(services, user, entry.queue(), to)
                   .run(entry.bytes())
-                  .thenCompose(prepared -> begin(entry, prepared));
+                  .thenCompose(prepared -> begin(entry, prepared, after));
             });
   }
 
   private CompletableFuture<RestoreView> begin(
-      TrashEntry entry, TargetPreparation.Prepared prepared) {
+      TrashEntry entry, TargetPreparation.Prepared prepared, @Nullable TrashEntry after) {
     return trash()
-        .restore(entry, prepared.target())
+        .restore(entry, prepared.target(), after)
         .thenApply(
             begun -> {
               new TrashAudit(user)

@@ -27,6 +27,16 @@ public final class PlainText {
     return printable(LIKE_AN_ESCAPE.matcher(name).replaceAll("\\\\u005c"));
   }
 
+  /** One argument of a command that a user may paste into a shell. */
+  public static String shellWord(String text) {
+    return text.matches("[\\w./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+  }
+
+  /** As {@link #shellWord}, for the last argument, which must not look like an option. */
+  public static String shellOperand(String text) {
+    return (text.startsWith("-") ? "-- " : "") + shellWord(text);
+  }
+
   /** A string of JSON, with its quotation marks. A parser gets the text back. */
   public static String json(String text) {
     StringBuilder quoted = new StringBuilder(text.length() + 16).append('"');

@@ -38,6 +38,7 @@ public final class ClusterTrash implements Trash, AutoCloseable {
   private static final Comparator<TrashEntry> LATEST_FIRST =
       Comparator.comparingLong(TrashEntry::timeMs)
           .thenComparingLong(entry -> entry.id().number())
+          .thenComparingInt(entry -> entry.id().shard())
           .reversed();
 
   private static final long PARTS_WAIT_MS = 5_000;
@@ -210,9 +211,21 @@ public final class ClusterTrash implements Trash, AutoCloseable {
   }
 
   @Override
-  public CompletableFuture<TrashEntry> restore(TrashEntry entry, QueueDefinition target) {
+  public CompletableFuture<TrashEntry> restore(
+      TrashEntry entry, QueueDefinition target, @Nullable TrashEntry after) {
     TrashRestore.Builder restore =
         TrashRestore.newBuilder().setTargetId(target.ref().id()).setTargetName(target.name());
+    if (after != null) {
+      // Only a wait for an older entry is allowed, so that restores never wait in a circle.
+      if (LATEST_FIRST.compare(entry, after) >= 0) {
+        throw new RefusedException(
+            Reason.COMMAND_INVALID,
+            "invalid order of restores: expected an entry that is older than %s, got %s"
+                .formatted(entry.id(), after.id()));
+      }
+      TrashEntry.Id last = after.parts().get(after.parts().size() - 1);
+      restore.setAfterShard(last.shard()).setAfterNumber(last.number());
+    }
     CompletableFuture<?> begun = CompletableFuture.completedFuture(null);
     for (TrashEntry.Id part : entry.parts()) {
       // A publisher that could guess the name could make the target take messages for duplicates.

@@ -16,6 +16,7 @@ import io.quorate.admin.v1.ListTrashResponse;
 import io.quorate.admin.v1.TrashEntry;
 import io.quorate.admin.v1.TrashServiceGrpc;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -49,7 +50,17 @@ public final class TrashCommand extends CommandGroup {
         description = "Choose among the entries of a deleted virtual host of that name.")
     private boolean isOfDeletedVhost;
 
+    @Option(
+        names = "--cause",
+        paramLabel = "CAUSE",
+        description = "Choose among the entries with this cause, as the list shows it.")
+    private @Nullable String cause;
+
     @Mixin private VhostOption vhost = new VhostOption();
+
+    private boolean matches(TrashEntry entry) {
+      return cause == null || cause.equals(entry.getCause());
+    }
   }
 
   @Command(
@@ -101,18 +112,51 @@ public final class TrashCommand extends CommandGroup {
       @Option(names = "--to", paramLabel = "QUEUE", defaultValue = "", description = TO) String to,
       @Option(
               names = "--all",
-              description = "With --deleted-vhost: take each queue that its deletion has removed.")
+              description =
+                  "Take all entries of the queue, the oldest first. Without a queue, take all with the --cause, or with --deleted-vhost each queue that its deletion has removed.")
           boolean isForAll) {
-    if (isForAll && (!choice.isOfDeletedVhost || !to.isEmpty())) {
-      throw invalid("--all: expected --deleted-vhost too, and no --to");
+    boolean isForManyQueues = isForAll && choice.queue.isEmpty();
+    boolean isForVhost = isForManyQueues && choice.cause == null;
+    if (isForVhost && !choice.isOfDeletedVhost) {
+      throw invalid("--all: expected a queue, --cause or --deleted-vhost too");
+    } else if (isForManyQueues && !to.isEmpty()) {
+      throw invalid("--all with --to: expected the name of a queue");
     }
     try (AdminClient client = root.connect()) {
-      List<TrashEntry> entries = find(client, choice, isForAll);
-      new TrashRestores(root, client).run(isForAll ? ofLastDeletion(entries) : entries, to);
+      List<TrashEntry> found = candidates(client, choice, isForAll);
+      List<TrashEntry> chosen = choose(found, choice, isForAll);
+      if (isForAll) {
+        chosen = isForVhost ? ofLastDeletion(chosen) : unrestored(chosen);
+      }
+      new TrashRestores(root, client).run(chosen, to);
+      if (!choice.queue.isEmpty()) {
+        mentionOthers(found, chosen);
+      }
     }
-    if (isForAll) {
+    if (isForVhost) {
       root.printNote(
           "the trash has no exchanges, policies or permissions: give users access again with 'quorate user grant'");
+    }
+  }
+
+  /** If nothing is left to restore, the latest entry says what has become of its messages. */
+  private static List<TrashEntry> unrestored(List<TrashEntry> entries) {
+    List<TrashEntry> open =
+        entries.stream()
+            .filter(entry -> Set.of("kept", "restoring").contains(entry.getState()))
+            .toList();
+    return open.isEmpty() ? entries.subList(0, 1) : open;
+  }
+
+  /** A user who has named a queue could take the report for that of all its messages. */
+  private void mentionOthers(List<TrashEntry> ofQueue, List<TrashEntry> restored) {
+    List<TrashEntry> others =
+        ofQueue.stream()
+            .filter(entry -> entry.getState().equals("kept") && entry.getRemaining() > 0)
+            .filter(entry -> !restored.contains(entry))
+            .toList();
+    if (!others.isEmpty()) {
+      root.printNote(TrashText.others(others));
     }
   }
 
@@ -196,6 +240,23 @@ public final class TrashCommand extends CommandGroup {
 
   /** Returns at least one entry, the latest first. */
   private List<TrashEntry> find(AdminClient client, Choice choice, boolean isForAll) {
+    return choose(candidates(client, choice, isForAll), choice, isForAll);
+  }
+
+  private static List<TrashEntry> choose(List<TrashEntry> found, Choice choice, boolean isForAll) {
+    List<TrashEntry> matching = found.stream().filter(choice::matches).toList();
+    if (matching.isEmpty()) {
+      throw AdminException.failed(
+          "no such entry has that cause: expected one of %s, got '%s'"
+              .formatted(
+                  found.stream().map(TrashEntry::getCause).distinct().sorted().toList(),
+                  choice.cause));
+    }
+    return isForAll ? matching : matching.subList(0, 1);
+  }
+
+  /** As {@link #find}, but of any cause and any age. */
+  private List<TrashEntry> candidates(AdminClient client, Choice choice, boolean isForAll) {
     if ((choice.id == null) == (choice.queue.isEmpty() && !isForAll)) {
       throw invalid("invalid choice of an entry: expected either the name of a queue or --id");
     }
@@ -218,6 +279,6 @@ public final class TrashCommand extends CommandGroup {
                   ? "add --deleted-vhost for those of the deleted virtual host of that name"
                   : "see 'quorate trash list'");
     }
-    return isForAll ? found : found.subList(0, 1);
+    return found;
   }
 }

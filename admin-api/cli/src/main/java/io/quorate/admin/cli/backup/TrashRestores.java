@@ -10,26 +10,43 @@ import io.quorate.admin.v1.RestoreTrashEntryResponse;
 import io.quorate.admin.v1.TrashEntry;
 import io.quorate.admin.v1.TrashServiceGrpc;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * {@code quorate trash restore}: begins the restores, waits for them, and prints their accounts.
  */
 record TrashRestores(RootCommand root, AdminClient client) {
 
-  /** One entry that fails does not keep the others from returning. */
+  /**
+   * One entry that fails does not keep the others from returning.
+   *
+   * @param entries the latest first, as in a list. Those of one queue return the oldest first
+   */
   void run(List<TrashEntry> entries, String to) {
     List<AdminException> failures = new ArrayList<>();
     Map<TrashEntry, RestoreTrashEntryResponse> restores = new LinkedHashMap<>();
-    for (TrashEntry entry : entries) {
+    List<TrashEntry> oldestFirst = new ArrayList<>(entries);
+    Collections.reverse(oldestFirst);
+    Map<String, String> latestOfQueue = new HashMap<>();
+    for (TrashEntry entry : oldestFirst) {
+      String after = latestOfQueue.getOrDefault(entry.getQueue(), "");
       try {
         restores.put(
             entry,
             client.call(
                 TrashServiceGrpc.getRestoreTrashEntryMethod(),
-                RestoreTrashEntryRequest.newBuilder().setId(entry.getId()).setTo(to).build()));
+                RestoreTrashEntryRequest.newBuilder()
+                    .setId(entry.getId())
+                    .setTo(to)
+                    .setAfter(after)
+                    .build()));
+        latestOfQueue.put(entry.getQueue(), entry.getId());
       } catch (AdminException e) {
         if (e.exitCode() == ExitCodes.UNREACHABLE) {
           throw e;
@@ -37,15 +54,24 @@ record TrashRestores(RootCommand root, AdminClient client) {
         failures.add(e);
       }
     }
+    Set<String> stalledQueues = new HashSet<>();
     restores.replaceAll(
-        (before, begun) -> begun.toBuilder().setEntry(awaitEnd(begun.getEntry())).build());
+        (before, begun) -> {
+          if (stalledQueues.contains(before.getQueue())) {
+            return begun; // it waits for the older entry, whose failure says why
+          }
+          TrashEntry entry = awaitEnd(begun.getEntry());
+          if (entry.getRestored() < entry.getMessages()) {
+            failures.add(unfinished(entry));
+          }
+          if (isRestoring(entry)) {
+            stalledQueues.add(before.getQueue());
+          }
+          return begun.toBuilder().setEntry(entry).build();
+        });
     if (!restores.isEmpty()) {
       print(restores);
     }
-    restores.values().stream()
-        .map(RestoreTrashEntryResponse::getEntry)
-        .filter(entry -> entry.getRestored() < entry.getMessages())
-        .forEach(entry -> failures.add(unfinished(entry)));
     if (!failures.isEmpty()) {
       AdminException last = failures.remove(failures.size() - 1);
       failures.forEach(failure -> root.printNote(failure.text()));
@@ -92,7 +118,7 @@ record TrashRestores(RootCommand root, AdminClient client) {
                 (before, after) ->
                     TrashText.printAccount(
                         after.getEntry().getRestored(),
-                        before.getMessages(),
+                        after.getEntry().getMessages(),
                         before.getRestored(),
                         after.getEntry().getTarget(),
                         after.getDefinitions(),

@@ -14,6 +14,7 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The trash and the accounts of restores, as text. */
@@ -35,14 +36,26 @@ public final class TrashText {
     if (deleted.getTrashEntries() == 0) {
       return null;
     }
-    String word = vhost.matches("[\\w./-]+") ? vhost : "'" + vhost.replace("'", "'\\''") + "'";
     String offer =
         deleted.getUndoObstacle().isEmpty()
             ? "to restore its %s with messages".formatted(count(deleted.getTrashEntries(), "queue"))
             : "some or all of its messages are lost, because %s; to restore any others"
                 .formatted(deleted.getUndoObstacle());
     return "%s, import its definitions if you have an export, and run: quorate trash restore --deleted-vhost --all --vhost=%s"
-        .formatted(offer, word);
+        .formatted(offer, PlainText.shellWord(vhost));
+  }
+
+  /** Names the entries of one queue that a restore has left in the trash. */
+  static String others(List<TrashEntry> entries) {
+    TrashEntry any = entries.get(0);
+    return "the trash has %s of this queue in %s (%s); to restore all, the oldest first: quorate trash restore --all%s%s %s"
+        .formatted(
+            count(entries.stream().mapToLong(TrashEntry::getRemaining).sum(), "more message"),
+            entries.size() == 1 ? "entry " + any.getId() : entries.size() + " other entries",
+            entries.stream().map(TrashEntry::getCause).distinct().collect(Collectors.joining(", ")),
+            any.getVhostDeleted() ? " --deleted-vhost" : "",
+            any.getVhost().equals("/") ? "" : " --vhost=" + PlainText.shellWord(any.getVhost()),
+            PlainText.shellOperand(any.getQueue()));
   }
 
   static Table<TrashEntry> table(List<TrashEntry> entries) {

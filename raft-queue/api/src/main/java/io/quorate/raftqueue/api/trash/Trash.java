@@ -75,8 +75,13 @@ public interface Trash {
   /** Why some node would not keep all these entries beside those being restored; else null. */
   @Nullable String whyNoRoom(List<Size> sizes);
 
-  /** Begins to move the remaining messages into a queue. The cluster goes on by itself. */
-  CompletableFuture<TrashEntry> restore(TrashEntry entry, QueueDefinition target);
+  /**
+   * Begins to move the remaining messages into a queue. The cluster goes on by itself.
+   *
+   * @param after an older entry whose restore has to end first; null for none
+   */
+  CompletableFuture<TrashEntry> restore(
+      TrashEntry entry, QueueDefinition target, @Nullable TrashEntry after);
 
   /** Removes entries with their messages. One that does not exist is no error. */
   CompletableFuture<Void> drop(List<TrashEntry> entries);
