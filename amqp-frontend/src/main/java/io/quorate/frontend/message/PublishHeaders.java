@@ -105,7 +105,12 @@ public final class PublishHeaders {
         headers.get(SEQUENCE) instanceof Number value && isInteger(value) ? value.longValue() : 0;
     if (isName && sequence > 0) {
       return new PublishOptions.Number(
-          producer, positive(headers, EPOCH), sequence, positive(headers, SEQUENCE_FLOOR));
+          producer,
+          positive(headers, EPOCH),
+          sequence,
+          positive(headers, SEQUENCE_FLOOR),
+          false,
+          true);
     }
     if (!headers.containsKey(EPOCH) && !headers.containsKey(SEQUENCE_FLOOR)) {
       return null;

@@ -81,15 +81,10 @@ final class Tombstones {
     // A replica that has read a snapshot has the same order only within each exchange.
     bindings.sort(Comparator.comparing(BindingDefinition::source));
     TrashLabel.Builder label =
-        TrashLabel.newBuilder()
-            .setQueue(encode(holder))
-            .setVhostId(vhost.definition().id())
+        describe(holder, vhost, state)
             .setBindingCount(bindings.size())
             .setDisposal(disposal)
             .setTimeMs(timeMs);
-    if (holder.role() == QueueRole.TRANSIT) {
-      label.setSource(encode(owner));
-    }
     List<QueueDefinition> transits = state.queues().transitQueuesOf(owner);
     if (!transits.isEmpty()) {
       Stream.concat(Stream.of(owner), transits.stream())
@@ -109,6 +104,21 @@ final class Tombstones {
       label.addBindings(next);
     }
     return label.build();
+  }
+
+  /** A label without bindings, a disposal and a time; null if the virtual host is gone. */
+  static @Nullable TrashLabel labelOfMessages(QueueDefinition holder, CatalogState state) {
+    Vhost vhost = state.vhosts().get(holder.vhost());
+    return vhost == null ? null : describe(holder, vhost, state).build();
+  }
+
+  private static TrashLabel.Builder describe(
+      QueueDefinition holder, Vhost vhost, CatalogState state) {
+    TrashLabel.Builder label =
+        TrashLabel.newBuilder().setQueue(encode(holder)).setVhostId(vhost.definition().id());
+    return holder.role() == QueueRole.TRANSIT
+        ? label.setSource(encode(ownerOf(holder, state)))
+        : label;
   }
 
   private static StoredQueue encode(QueueDefinition queue) {

@@ -7,10 +7,13 @@ import io.quorate.log.v1.TrashVerdict;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.Remnant;
 import io.quorate.raftqueue.api.catalog.SavedQueue;
 import io.quorate.raftqueue.catalog.routing.QueueDestination;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
@@ -76,6 +79,34 @@ public final class TrashLabels {
                 : Tombstones.label(queue, disposal(Disposal.Cause.PURGED, user), timeMs, state);
           });
     };
+  }
+
+  /**
+   * The label for single messages of a queue, without a disposal and a time; null if they do not go
+   * to the trash. The dead letters of a remnant belong to the queue that it was.
+   */
+  public @Nullable TrashLabel ofMessages(long queueId) {
+    QueueDefinition known = catalog.queue(queueId);
+    QueueDefinition queue = known == null ? null : Remnant.formerQueue(known);
+    if (queue == null || whyNotKept(queue) != null) {
+      return null;
+    }
+    return catalog.<@Nullable TrashLabel>read(state -> Tombstones.labelOfMessages(queue, state));
+  }
+
+  /**
+   * The label for messages that are in no queue; null if the trash is off or the virtual host is
+   * gone.
+   */
+  public @Nullable TrashLabel ofName(String vhost, String name, int shard, Disposal.Cause cause) {
+    QueueDefinition queue =
+        new QueueDefinition(
+            new QueueRef(0, shard), vhost, name, true, false, false, null, Map.of());
+    TrashLabel label =
+        clockMs == null
+            ? null
+            : catalog.<@Nullable TrashLabel>read(state -> Tombstones.labelOfMessages(queue, state));
+    return label == null ? null : label.toBuilder().setDisposal(disposal(cause, null)).build();
   }
 
   /** The definition and the bindings of a queue, for the catalog of a backup. */

@@ -118,7 +118,7 @@ final class EntryApplier {
         }
       }
       case DELETE_QUEUE -> state.deleteQueue(operation.getDeleteQueue(), listener);
-      case TRASH -> state.trash().apply(operation.getTrash());
+      case TRASH -> state.trash().apply(operation.getTrash(), timeMs);
       case OPEN_SESSION -> state.openSession(operation.getOpenSession().getSession(), listener);
       case FORGET_REFUSED -> {
         SessionState session = state.session(operation.getForgetRefused().getSession());
@@ -145,6 +145,8 @@ final class EntryApplier {
       case SHORTEN_DELAYS -> messages.applyShortenDelays(operation.getShortenDelays());
       case MARK_REPLACED -> messages.applyMarkReplaced(operation.getMarkReplaced());
       case END_TTL -> messages.applyEndTtl(operation.getEndTtl());
+      case SET_LIMITS -> messages.applySetLimits(operation.getSetLimits());
+      case SET_TRASH_LABEL -> messages.applySetTrashLabel(operation.getSetTrashLabel());
       case FORGET_KEYS -> messages.applyForgetKeys(operation.getForgetKeys());
       case CONTINUE_CANCELLATIONS -> messages.applyContinue(operation.getContinueCancellations());
       case MOVE_PART -> {

@@ -8,6 +8,7 @@ import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Purge;
 import io.quorate.log.v1.TrashLabel;
+import io.quorate.log.v1.TrashRecord;
 import io.quorate.raftqueue.api.records.MessageRecord;
 import io.quorate.raftqueue.api.records.RecordKind;
 import io.quorate.raftqueue.api.records.RecordSink;
@@ -106,6 +107,19 @@ public final class EntryRecords {
       case DEAD_LETTER_REFUSED -> RecordKind.DEAD_LETTER_REFUSED;
       default -> throw new IllegalArgumentException(reason + " removes no single message");
     };
+  }
+
+  /**
+   * An entry of the trash takes a single message.
+   *
+   * @param position 0 if the message has not entered the queue, and is known by its mark
+   */
+  void onTrashed(long mark, long queueId, long position, TrashRecord entry) {
+    if (sink.isOn() && (mark != 0 || position != 0)) {
+      List<String> texts = textsOf(entry.getLabel().getDisposal());
+      long place = position == 0 ? NO_POSITION : position;
+      add(RecordKind.TRASHED, mark, queueId, place, entry.getNumber(), texts);
+    }
   }
 
   /** Call it before the purge. It makes one record for each range between the spared positions. */

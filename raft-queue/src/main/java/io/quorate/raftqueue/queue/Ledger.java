@@ -1,6 +1,5 @@
 package io.quorate.raftqueue.queue;
 
-import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Enqueue;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -73,31 +72,6 @@ public final class Ledger {
         return TRANSACTION;
       }
       return DeadLetter.isProducer(enqueue.getProducer().getName()) ? DEAD_LETTER : PUBLISHED;
-    }
-
-    static Item of(DeliveredMessages ack) {
-      return switch (ack.getCause()) {
-        case CONSUMER, UNRECOGNIZED -> ack.getRejected() ? REJECTED : ACKED;
-        case NO_ACK -> DELIVERED_WITHOUT_ACK;
-        case FORWARDED -> DEAD_LETTERED;
-        case CYCLE -> DEAD_LETTER_CYCLE;
-        case UNROUTABLE -> DEAD_LETTER_UNROUTABLE;
-        case REFUSED -> DEAD_LETTER_REFUSED;
-        case DELETED -> DELETED;
-        case MOVED -> MOVED;
-      };
-    }
-
-    static Item of(Removal removal) {
-      return switch (removal) {
-        case EXPIRED -> EXPIRED;
-        case OVER_LENGTH -> LENGTH_LIMIT;
-        case DELIVERY_LIMIT -> DELIVERY_LIMIT;
-        case REJECTED -> REJECTED;
-        case REFUSED -> REFUSED;
-        case REPLACED -> REPLACED;
-        case ACKED -> ACKED;
-      };
     }
   }
 

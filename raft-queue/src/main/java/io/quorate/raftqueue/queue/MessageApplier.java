@@ -13,6 +13,8 @@ import io.quorate.log.v1.Placement;
 import io.quorate.log.v1.Producer;
 import io.quorate.log.v1.Purge;
 import io.quorate.log.v1.RequestId;
+import io.quorate.log.v1.SetLimits;
+import io.quorate.log.v1.SetTrashLabel;
 import io.quorate.log.v1.UnfinishedCancellation;
 import io.quorate.message.v1.Feedback;
 import io.quorate.raftqueue.api.cluster.Release;
@@ -34,6 +36,7 @@ final class MessageApplier {
   private final ShardState state;
   private final ApplyListener listener;
   private final StreamApplier streams;
+  private final MessageExits exits;
   private final long timeMs;
 
   /** The messages that this entry has cancelled. */
@@ -44,6 +47,7 @@ final class MessageApplier {
     this.state = state;
     this.listener = listener;
     this.streams = streams;
+    this.exits = new MessageExits(state, listener, timeMs);
   }
 
   /**
@@ -68,11 +72,13 @@ final class MessageApplier {
               : enqueue.getPlacements(i);
       Producers.Answer answer = ask(queue, enqueue, committed);
       if (answer == Producers.Answer.TAKEN) {
-        state.ledger().add(queue.id(), Item.DUPLICATE, 1);
         // A new leader forwards letters again, and that is no event in the life of their messages.
+        Exit exit = Exit.SENT_AGAIN;
         if (Item.of(enqueue) != Item.DEAD_LETTER && !isForwardedAgain(queue, enqueue)) {
           state.records().onTurnedAway(RecordKind.DUPLICATE, enqueue, queue.id());
+          exit = Exit.ofKnownNumber(enqueue.getProducer());
         }
+        exits.turnAway(queue, enqueue, content, placement, exit);
         if (!placement.getRefused()) {
           listener.of(queue).onNotEnqueued(queue, enqueue.getMessage(), placement);
         }
@@ -100,7 +106,7 @@ final class MessageApplier {
           if (DeadLetter.isProducer(enqueue.getProducer().getName())) {
             queue.producers().take(enqueue.getProducer());
           }
-          long position = append(queue, content);
+          long position = queue.append(content, timeMs);
           state.records().onRefusedAsLetter(enqueue, queue.id(), position);
           if (!isSetAside) {
             if (placement.hasRoute()) {
@@ -126,7 +132,7 @@ final class MessageApplier {
         streams.append(queue, stream, enqueue.getMessage(), Item.of(enqueue));
         continue;
       }
-      long position = append(queue, content);
+      long position = queue.append(content, timeMs);
       state.ledger().add(queue.id(), Item.of(enqueue), 1);
       state.records().onStored(enqueue, queue.id(), position, placement.getReadyAtMs());
       if (!isSetAside) {
@@ -214,11 +220,8 @@ final class MessageApplier {
         && !placement.getRefused()
         && !isSetAside
         && queue.isDuplicate(placement.getKey())) {
-      state.ledger().add(queue.id(), Item.DUPLICATE, 1);
       state.records().onTurnedAway(RecordKind.DUPLICATE, enqueue, queue.id());
-      // It uses up a position, as where the queue is set aside: closing a queue depends on them.
-      queue.messages().remove(append(queue, content));
-      queue.messages().endRemoval();
+      exits.turnAway(queue, enqueue, content, placement, Exit.DUPLICATE_KEY);
       return Outcome.ACCEPTED;
     }
     return null;
@@ -231,10 +234,10 @@ final class MessageApplier {
     List<Long> found = queue.findDelayed(wanted, allowed + 1);
     for (long position : found.subList(0, Math.min(allowed, found.size()))) {
       listener.of(queue).onCancelling(queue, position);
-      remove(queue, position, Item.CANCELLED);
+      exits.remove(queue, position, Exit.CANCELLED);
       cancelledInEntry++;
     }
-    queue.messages().endRemoval();
+    exits.end(queue);
     return found.size() > allowed
         ? wanted.toBuilder().setFromPosition(found.get(allowed)).build()
         : null;
@@ -278,10 +281,18 @@ final class MessageApplier {
     }
   }
 
-  private long append(QueueState queue, MessageStore.Content content) {
-    long position = queue.messages().append(content);
-    queue.arrivals().onArrived(queue.messages(), position, timeMs);
-    return position;
+  void applySetLimits(SetLimits set) {
+    QueueState queue = state.reach(set.getQueueId());
+    if (queue != null) {
+      queue.setLimits(set);
+    }
+  }
+
+  void applySetTrashLabel(SetTrashLabel set) {
+    QueueState queue = state.reach(set.getQueueId());
+    if (queue != null) {
+      queue.setTrashLabel(set.getLabel());
+    }
   }
 
   /**
@@ -320,31 +331,17 @@ final class MessageApplier {
     if (queue == null) {
       return;
     }
-    Item item = Item.of(ack);
+    Exit usual = Exit.of(ack);
     for (int i = 0; i < ack.getPositionsCount(); i++) {
       long position = ack.getPositions(i);
       boolean isLetter = queue.isDeadLetter(position);
       boolean isHistory = isLetter && queue.letterReason(position) == Drop.Reason.ACKED;
-      Item exit = isHistory ? queue.exitOfHistoryLetter(position) : item;
-      if (remove(queue, position, exit) && !isLetter) {
+      Exit exit = isHistory ? queue.exitOfHistoryLetter(position) : usual;
+      if (exits.remove(queue, position, exit, ack) && !isLetter) {
         listener.of(queue).onAcked(queue, position);
       }
     }
-    queue.messages().endRemoval();
-  }
-
-  /** Removes a message; false if it is gone. */
-  private boolean remove(QueueState queue, long position, Item reason) {
-    if (queue.isDeadLetter(position)) {
-      listener.of(queue).onLetterLeaving(queue, position);
-    }
-    state.records().onRemoving(queue, position, reason, false);
-    state.keyedMessages().onRemoving(queue, position);
-    boolean removed = queue.messages().remove(position);
-    queue.annotations().remove(position);
-    queue.releaseKey(position);
-    state.ledger().add(queue.id(), reason, removed ? 1 : 0);
-    return removed;
+    exits.end(queue);
   }
 
   void applyPark(ParkLetters park) {
@@ -370,16 +367,16 @@ final class MessageApplier {
     }
     Removal removal = Removal.of(drop);
     boolean isWithoutAck = isForHistory && drop.getWithoutAck() && state.level() >= Release.LEVEL_4;
-    Item item = isWithoutAck ? Item.DELIVERED_WITHOUT_ACK : Item.of(removal);
     for (long position : drop.getPositionsList()) {
+      Exit exit = isWithoutAck ? Exit.AUTO_ACKED : Exit.of(removal, queue, position, timeMs);
       boolean there =
           drop.getDeadLetter()
               ? queue.messages().has(position) && !queue.messages().isDeadLetter(position)
-              : remove(queue, position, item);
+              : exits.remove(queue, position, exit);
       if (there) {
         queue.countDropped(removal);
         if (drop.getDeadLetter()) {
-          state.records().onRemoving(queue, position, item, true);
+          state.records().onRemoving(queue, position, exit.item(), true);
           addFeedback(queue, position, drop.getFeedback());
           queue.makeLetter(position, drop.getReason(), state.lettersAbove());
           if (isWithoutAck) {
@@ -393,7 +390,7 @@ final class MessageApplier {
     if (drop.hasRoute() && isForHistory) {
       queue.setHistoryRoute(drop.getRoute());
     }
-    queue.messages().endRemoval();
+    exits.end(queue);
   }
 
   void applyRequeue(DeliveredMessages requeue) {
@@ -489,17 +486,7 @@ final class MessageApplier {
           queue.messages().forEachValue(chunk, Column.HISTORY, (at, value) -> unacked.add(at));
         }
       }
-      state.records().onPurging(queue, purge, unacked);
-      if (purge.hasLabel() && queue.stream() == null) {
-        state.trash().addPurged(purge.getLabel(), queue, purge.getUpToPosition(), unacked);
-      }
-      long purged =
-          queue.messages().purge(purge.getUpToPosition(), unacked, purge.getKeepsLetters());
-      queue.annotations().removeIf(position -> !queue.messages().has(position));
-      queue.releasePurgedKeys();
-      state.keyedMessages().recount(queue);
-      state.ledger().add(queue.id(), Item.PURGED, purged);
-      queue.messages().endRemoval();
+      long purged = exits.purge(queue, purge, unacked);
       if (purge.hasRequest()) {
         addResult(purge.getRequest(), purged);
       }

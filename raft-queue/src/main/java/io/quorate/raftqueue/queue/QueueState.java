@@ -1,16 +1,20 @@
 package io.quorate.raftqueue.queue;
 
+import com.google.protobuf.ByteString;
 import io.quorate.log.v1.Disposal;
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.KeyRule;
 import io.quorate.log.v1.LetterRoute;
+import io.quorate.log.v1.LimitPeriod;
 import io.quorate.log.v1.QueueRecord;
+import io.quorate.log.v1.SetLimits;
 import io.quorate.log.v1.UnfinishedCancellation;
 import io.quorate.message.v1.Annotation;
 import io.quorate.message.v1.Feedback;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.digest.Digest;
 import io.quorate.raftqueue.queue.storage.Column;
+import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.stream.Segments;
 import io.quorate.raftqueue.stream.StreamState;
@@ -29,6 +33,8 @@ public final class QueueState {
   static final int HISTORY_ROUTE_COLUMN = 210;
   static final int TTL_ENDED_COLUMN = 220;
   private static final int RESTORED_COLUMN = 230;
+  private static final int LIMITS_COLUMN = 231;
+  private static final int LABEL_COLUMN = 232;
 
   /** A value of {@link Column#HISTORY}. */
   private static final long HISTORY_WITHOUT_ACK = 2;
@@ -45,6 +51,12 @@ public final class QueueState {
   private @Nullable Disposal disposal;
   private boolean isPaused;
   private long ttlEndedBelow;
+  private LimitHistory limits;
+  private ByteString trashLabel;
+
+  /** Of {@link #limits} and {@link #trashLabel}. */
+  private long rulesHash;
+
   private final Arrivals arrivals;
 
   private final Producers producers;
@@ -93,6 +105,9 @@ public final class QueueState {
     this.disposal = record.hasDisposal() ? record.getDisposal() : null;
     this.isPaused = record.getPaused();
     this.ttlEndedBelow = record.getTtlEndedBelow();
+    this.limits = LimitHistory.of(record.getLimitPeriodsList());
+    this.trashLabel = record.getTrashLabel();
+    this.rulesHash = hashRules();
     this.arrivals = new Arrivals(record.getArrivals());
     for (int i = 0; i < Math.min(dropped.length, record.getDroppedCount()); i++) {
       dropped[i] = record.getDropped(i);
@@ -127,6 +142,8 @@ public final class QueueState {
             .setClosed(closed)
             .setPaused(isPaused)
             .setTtlEndedBelow(ttlEndedBelow)
+            .addAllLimitPeriods(limits.toRecords())
+            .setTrashLabel(trashLabel)
             .setLastLetter(lastLetter)
             .setSkippedLetters(skippedLetters)
             .addAllAnnotated(annotations.toRecords())
@@ -164,6 +181,7 @@ public final class QueueState {
         + (ttlEndedBelow == 0 ? 0 : Digest.value(id, 0, TTL_ENDED_COLUMN, ttlEndedBelow))
         + (restoredUpTo == 0 ? 0 : Digest.value(id, 0, RESTORED_COLUMN, restoredUpTo))
         + routeHash
+        + rulesHash
         + (historyRoute == null
             ? 0
             : Digest.value(
@@ -171,6 +189,17 @@ public final class QueueState {
                 lastHistoryLetter,
                 HISTORY_ROUTE_COLUMN,
                 historyRoute.getRoutingKey().hashCode()));
+  }
+
+  private long hashRules() {
+    long sum =
+        trashLabel.isEmpty()
+            ? 0
+            : Digest.value(id, 0, LABEL_COLUMN, Arrays.hashCode(trashLabel.toByteArray()));
+    for (LimitPeriod period : limits.toRecords()) {
+      sum += Digest.value(id, 0, LIMITS_COLUMN, Arrays.hashCode(period.toByteArray()));
+    }
+    return sum;
   }
 
   private long hash(LetterRoute route) {
@@ -227,6 +256,39 @@ public final class QueueState {
 
   public Arrivals arrivals() {
     return arrivals;
+  }
+
+  /** Stores a message, and returns its position. */
+  long append(MessageStore.Content content, long timeMs) {
+    long position = messages.append(content);
+    arrivals.onArrived(messages, position, timeMs);
+    return position;
+  }
+
+  public LimitHistory limits() {
+    return limits;
+  }
+
+  void setLimits(SetLimits set) {
+    long first = stream == null ? messages.firstFrom(0) : stream.firstOffset() + 1;
+    limits = limits.with(set, first < 0 ? nextPosition() : first, nextPosition());
+    onRulesChanged();
+  }
+
+  /** See {@code SetTrashLabel}. */
+  public ByteString trashLabel() {
+    return trashLabel;
+  }
+
+  void setTrashLabel(ByteString label) {
+    trashLabel = ByteString.copyFrom(label.toByteArray()); // else it keeps its entry in memory
+    onRulesChanged();
+  }
+
+  private void onRulesChanged() {
+    digest.add(-rulesHash);
+    rulesHash = hashRules();
+    digest.add(rulesHash);
   }
 
   /** The highest number that it has taken of a producer, or of a publisher of a stream; else 0. */
@@ -366,10 +428,10 @@ public final class QueueState {
   }
 
   /** How a letter for the history counts when it leaves: as what its consumer did. */
-  Ledger.Item exitOfHistoryLetter(long position) {
+  Exit exitOfHistoryLetter(long position) {
     return messages.value(Column.HISTORY, position) == HISTORY_WITHOUT_ACK
-        ? Ledger.Item.DELIVERED_WITHOUT_ACK
-        : Ledger.Item.ACKED;
+        ? Exit.AUTO_ACKED
+        : Exit.ACKED;
   }
 
   /** Where its latest dead letter was to go; null if it has had none since level 3. */

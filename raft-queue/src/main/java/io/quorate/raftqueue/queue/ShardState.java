@@ -298,7 +298,8 @@ public final class ShardState {
     reachedQueueId = id;
     QueueState copy = moves.copy(id);
     if (delete.hasLabel() && copy != null && moves.of(id).getIsSealed()) {
-      trash.addDeleted(delete.getLabel(), copy, true); // its next shard may never have opened it
+      trash.addDeleted(
+          delete.getLabel(), copy, true, level); // its next shard may never have opened it
     }
     dropCopy(id);
     moves.remove(id);
@@ -306,16 +307,16 @@ public final class ShardState {
     if (queue != null) {
       listener.onQueueDeleted(queue);
       records.onDeleting(queue, delete);
-      ledger.add(id, Item.QUEUE_DELETED, queue.messages().count());
+      ledger.add(id, Exit.QUEUE_DELETED.item(), queue.messages().count());
       StreamState stream = queue.stream();
       if (stream != null) {
-        countStreamRecords(id, Item.QUEUE_DELETED, stream.records());
+        countStreamRecords(id, Exit.QUEUE_DELETED.item(), stream.records());
       }
       outboxes.remove(queue);
       keyed.forget(id);
       index.remove(queue);
       if (delete.hasLabel()) {
-        trash.addDeleted(delete.getLabel(), queue, false);
+        trash.addDeleted(delete.getLabel(), queue, false, level);
       }
       queue.delete();
       store.deleteQueue(queue.messages());

@@ -1,17 +1,22 @@
 package io.quorate.raftqueue.queue;
 
 import io.quorate.log.v1.Disposal;
+import io.quorate.log.v1.Placement;
 import io.quorate.log.v1.QueueRecord;
 import io.quorate.log.v1.TrashChange;
 import io.quorate.log.v1.TrashLabel;
 import io.quorate.log.v1.TrashRecord;
 import io.quorate.log.v1.TrashSummary;
+import io.quorate.raftqueue.api.cluster.Release;
+import io.quorate.raftqueue.queue.storage.Column;
+import io.quorate.raftqueue.queue.storage.MessageCollector;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.stream.Segments;
 import io.quorate.raftqueue.stream.StreamState;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,15 +24,23 @@ import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages that purges and deletions have removed from the queues of a shard.
+ * The messages that have left the queues of a shard, and can return: see {@link Exit}.
  *
  * <p>Invariant: no entry is a queue of the {@link ShardState}. So no leader, rule, quota or list of
  * queues can see it.
  */
 public final class ShardTrash {
+
+  /** For so long an entry takes further single messages. Another value needs a feature level. */
+  static final long PERIOD_MS = TimeUnit.HOURS.toMillis(1);
+
+  /** The entries that take single messages, by {@link TrashedQueue#key}. */
+  private final Map<TrashLabel, TrashedQueue> growing = new HashMap<>();
 
   private final NavigableMap<Long, TrashedQueue> entries = new TreeMap<>();
   private final Map<Long, StreamState> streams = new LinkedHashMap<>();
@@ -81,28 +94,34 @@ public final class ShardTrash {
 
   // ---- apply
 
-  /**
-   * Keeps what a purge is about to remove. Letters were acked, rejected or dropped, and are left
-   * out.
-   */
+  /** Keeps what a purge is about to remove. Letters stay in their queue. */
   void addPurged(TrashLabel label, QueueState queue, long upTo, NavigableSet<Long> except) {
-    keep(label, queue, upTo, except, false);
+    keep(label, queue, upTo, except, Column.DEAD_LETTER, false);
   }
 
-  /** Keeps all messages of a queue that is about to be deleted. */
-  void addDeleted(TrashLabel label, QueueState queue, boolean wasMoving) {
-    keep(label, queue, Long.MAX_VALUE, Collections.emptyNavigableSet(), wasMoving);
+  /**
+   * Keeps the messages of a queue that is about to be deleted. Letters for its history were acked,
+   * and below level 5 dead letters are left out too.
+   */
+  void addDeleted(TrashLabel label, QueueState queue, boolean wasMoving, int level) {
+    Column leftOut = level >= Release.LEVEL_5 ? Column.HISTORY : Column.DEAD_LETTER;
+    keep(label, queue, Long.MAX_VALUE, Collections.emptyNavigableSet(), leftOut, wasMoving);
   }
 
   /** Whoever has closed a queue has deleted it, whichever node has then told the catalog. */
   private void keep(
-      TrashLabel label, QueueState queue, long upTo, NavigableSet<Long> except, boolean wasMoving) {
+      TrashLabel label,
+      QueueState queue,
+      long upTo,
+      NavigableSet<Long> except,
+      Column leftOut,
+      boolean wasMoving) {
     Disposal disposal = Objects.requireNonNullElse(queue.disposal(), label.getDisposal());
     if (disposal.getIsForever()) {
       return;
     }
     QueueMessages kept = store.createTrash(lastNumber + 1, queue.id(), queue.nextPosition());
-    kept.addPurgedOf(queue.messages(), upTo, except);
+    kept.addPurgedOf(queue.messages(), upTo, except, leftOut);
     storedMessages += kept.count();
     StreamState stream = queue.stream();
     long count = stream == null ? kept.count() : stream.records();
@@ -121,7 +140,93 @@ public final class ShardTrash {
     add(new TrashedQueue(record, kept, queue.takeStream()));
   }
 
-  void apply(TrashChange change) {
+  /**
+   * Begins to add single messages to the entry of their label, which is made if there is none. At
+   * least one message has to follow.
+   *
+   * @param label has a time if the messages of one request form an entry; else 0
+   */
+  Intake intake(TrashLabel label, long nowMs) {
+    TrashedQueue entry = growing.get(label);
+    if (entry != null
+        && label.getTimeMs() == 0
+        && nowMs - entry.record().getLabel().getTimeMs() >= PERIOD_MS) {
+      entry.close();
+      entry = null;
+    }
+    if (entry == null) {
+      TrashRecord record =
+          TrashRecord.newBuilder()
+              .setNumber(++lastNumber)
+              .setLabel(label.getTimeMs() == 0 ? label.toBuilder().setTimeMs(nowMs).build() : label)
+              .setGrowth(TrashRecord.Growth.newBuilder().setIsOfRequest(label.getTimeMs() != 0))
+              .build();
+      entry = new TrashedQueue(record, store.createCollection(lastNumber, 1), null);
+      add(entry);
+    }
+    return new Intake(entry, nowMs);
+  }
+
+  /** Adds the messages of one operation to an entry. */
+  final class Intake {
+    private final TrashedQueue entry;
+    private final MessageCollector collector;
+    private final long nowMs;
+    private long count;
+    private long from = Long.MAX_VALUE;
+    private long to;
+
+    private Intake(TrashedQueue entry, long nowMs) {
+      this.entry = entry;
+      this.collector = new MessageCollector(entry.messages());
+      this.nowMs = nowMs;
+    }
+
+    TrashRecord entry() {
+      return entry.record();
+    }
+
+    /** Takes a message that is about to leave its queue. */
+    void take(QueueMessages queue, long position) {
+      collector.take(queue, position, entry.keptValues(at -> queue.value(at, position), nowMs));
+      from = Math.min(from, position);
+      to = Math.max(to, position + 1);
+      count++;
+    }
+
+    /** Takes a message that has entered no queue. */
+    void add(MessageStore.Content content, Placement placement, long delayKey) {
+      ToLongFunction<Column> values =
+          column ->
+              switch (column) {
+                case EXPIRES_AT -> placement.getExpiresAtMs();
+                case READY_AT -> placement.getReadyAtMs();
+                case PRIORITY -> placement.getPriority();
+                case KEY -> placement.getGroup();
+                case DELAY_KEY -> delayKey;
+                default -> 0;
+              };
+      collector.add(content, entry.keptValues(values, nowMs));
+      count++;
+    }
+
+    void end() {
+      collector.end();
+      storedMessages += count;
+      store.digest().add(-entry.hash());
+      entry.onGrown(count, from, to, nowMs);
+      store.digest().add(entry.hash());
+      summaries = null;
+    }
+  }
+
+  void apply(TrashChange change, long nowMs) {
+    if (change.hasAddition()) {
+      Intake intake = intake(change.getAddition().getLabel(), nowMs);
+      MessageStore.Content content = MessageStore.content(change.getAddition().getMessage(), 1);
+      intake.add(content, Placement.getDefaultInstance(), 0);
+      intake.end();
+    }
     for (long number : change.getNumbersList()) {
       TrashedQueue entry = entries.get(number);
       if (entry == null) {
@@ -141,6 +246,9 @@ public final class ShardTrash {
 
   private void add(TrashedQueue entry) {
     entries.put(entry.record().getNumber(), entry);
+    if (entry.isOpen()) {
+      growing.put(entry.key(), entry);
+    }
     StreamState stream = entry.stream();
     if (stream != null) {
       streams.put(stream.id(), stream);
@@ -151,6 +259,9 @@ public final class ShardTrash {
 
   private void remove(TrashedQueue entry) {
     entries.remove(entry.record().getNumber());
+    if (entry.isOpen()) {
+      growing.remove(entry.key());
+    }
     StreamState stream = entry.stream();
     if (stream != null) {
       streams.remove(stream.id());
@@ -164,8 +275,11 @@ public final class ShardTrash {
   /** Returns where the messages of the entry go, which follow its record. */
   QueueMessages restore(QueueRecord record, Segments segments) {
     long id = record.getQueueId();
+    long number = record.getTrash().getNumber();
     QueueMessages messages =
-        store.createTrash(record.getTrash().getNumber(), id, record.getNextPosition());
+        record.getTrash().hasGrowth()
+            ? store.createCollection(number, record.getNextPosition())
+            : store.createTrash(number, id, record.getNextPosition());
     StreamState stream =
         record.hasStream()
             ? new StreamState(id, record.getStream(), segments, store.digest())

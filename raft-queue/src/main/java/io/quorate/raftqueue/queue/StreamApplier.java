@@ -164,7 +164,7 @@ final class StreamApplier {
     if (queue != null && stream != null) {
       long before = stream.firstOffset();
       stream.retain(retain);
-      state.countStreamRecords(id, Item.RETENTION, stream.firstOffset() - before);
+      state.countStreamRecords(id, Exit.RETENTION.item(), stream.firstOffset() - before);
       state.records().onRetained(id, before, stream.firstOffset());
       listener.of(queue).onCutApplied(queue);
     }

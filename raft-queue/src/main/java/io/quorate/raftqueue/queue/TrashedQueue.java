@@ -3,17 +3,23 @@ package io.quorate.raftqueue.queue;
 import io.quorate.log.v1.QueueRecord;
 import io.quorate.log.v1.Retain;
 import io.quorate.log.v1.TrashChange;
+import io.quorate.log.v1.TrashLabel;
 import io.quorate.log.v1.TrashRecord;
 import io.quorate.log.v1.TrashSummary;
 import io.quorate.raftqueue.digest.Digest;
+import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.stream.StreamState;
 import java.util.Collections;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry of the trash: what one purge or deletion has removed. Only {@link ShardTrash} changes
- * it.
+ * An entry of the trash: what one purge or deletion has removed, or the single messages of one
+ * queue, cause and period. Only {@link ShardTrash} changes it.
  */
 public final class TrashedQueue {
 
@@ -27,6 +33,9 @@ public final class TrashedQueue {
 
   /** In the digest it follows all columns that a message will ever have. */
   private static final int DIGEST_COLUMN = 240;
+
+  private static final List<Column> KEPT_COLUMNS =
+      List.of(Column.PRIORITY, Column.KEY, Column.DELAY_KEY);
 
   private final QueueMessages messages;
   private @Nullable StreamState stream;
@@ -42,6 +51,13 @@ public final class TrashedQueue {
     this.record = record;
     this.messages = messages;
     this.stream = stream;
+    noteOrigin();
+  }
+
+  private void noteOrigin() {
+    TrashRecord.Growth growth = record.getGrowth();
+    messages.setOrigin(
+        record.getLabel().getQueue().getId(), growth.getOriginFrom(), growth.getOriginTo());
   }
 
   public TrashRecord record() {
@@ -65,7 +81,9 @@ public final class TrashedQueue {
   /** Its summary has no bindings. */
   public TrashSummary summary() {
     if (summary == null) {
-      if (indexBytes < 0 || remaining() == 0) {
+      if (record.hasGrowth()) {
+        indexBytes = messages.roughIndexBytes();
+      } else if (indexBytes < 0 || remaining() == 0) {
         indexBytes =
             stream == null
                 ? messages.indexBytes()
@@ -98,13 +116,79 @@ public final class TrashedQueue {
 
   long hash() {
     return Digest.value(
-        record.getNumber(), record.getRestored(), DIGEST_COLUMN, record.getRestore().getTargetId());
+            record.getNumber(),
+            record.getRestored(),
+            DIGEST_COLUMN,
+            record.getRestore().getTargetId())
+        + (record.hasGrowth()
+            ? Digest.value(record.getNumber(), record.getMessages(), DIGEST_COLUMN, 1)
+            : 0);
+  }
+
+  /**
+   * The values that a restore needs of a single message. The message's own time to live counts from
+   * the time of the label. One that has ended would only remove the message again.
+   */
+  Map<Column, Long> keptValues(ToLongFunction<Column> present, long nowMs) {
+    Map<Column, Long> kept = new EnumMap<>(Column.class);
+    for (Column column : KEPT_COLUMNS) {
+      kept.put(column, present.applyAsLong(column));
+    }
+    long readyAtMs = present.applyAsLong(Column.READY_AT);
+    boolean isDelayed = readyAtMs > nowMs && present.applyAsLong(Column.RETRY_FROM) == 0;
+    if (isDelayed) {
+      kept.put(Column.READY_AT, readyAtMs);
+    }
+    long leftMs = present.applyAsLong(Column.EXPIRES_AT) - (isDelayed ? readyAtMs : nowMs);
+    if (leftMs > 0) {
+      long fromMs = Math.max(record.getLabel().getTimeMs(), isDelayed ? readyAtMs : 0);
+      kept.put(Column.EXPIRES_AT, fromMs + leftMs);
+    }
+    kept.values().removeIf(value -> value == 0);
+    return kept;
+  }
+
+  /** Whether it takes further single messages. */
+  boolean isOpen() {
+    return record.hasGrowth() && !record.getGrowth().getIsClosed();
+  }
+
+  /** The label with which its single messages come. */
+  TrashLabel key() {
+    TrashLabel label = record.getLabel();
+    return record.getGrowth().getIsOfRequest() ? label : label.toBuilder().clearTimeMs().build();
+  }
+
+  void close() {
+    if (isOpen()) {
+      record =
+          record.toBuilder().setGrowth(record.getGrowth().toBuilder().setIsClosed(true)).build();
+      summary = null;
+    }
+  }
+
+  /** It has taken messages from this range of positions, which is empty if they had none. */
+  void onGrown(long count, long from, long to, long nowMs) {
+    TrashRecord.Builder next = record.toBuilder().setMessages(record.getMessages() + count);
+    TrashRecord.Growth.Builder growth = next.getGrowthBuilder();
+    growth.setLastMs(Math.max(growth.getLastMs(), nowMs));
+    if (from < to) {
+      growth.setOriginFrom(
+          growth.getOriginTo() == 0 ? from : Math.min(from, growth.getOriginFrom()));
+      growth.setOriginTo(Math.max(to, growth.getOriginTo()));
+    }
+    record = next.build();
+    summary = null;
+    noteOrigin();
   }
 
   /** An entry without messages is only an account, which no change affects. */
   void apply(TrashChange change) {
     if (remaining() == 0) {
       return;
+    }
+    if (change.hasRestore()) {
+      close(); // a restored message that is removed again must not prolong its own restore
     }
     TrashRecord.Builder next = record.toBuilder();
     switch (change.getKindCase()) {
@@ -127,7 +211,7 @@ public final class TrashedQueue {
         removeUpTo(Long.MAX_VALUE);
         next.setNote(change.getYield());
       }
-      case KIND_NOT_SET -> {}
+      case ADDITION, KIND_NOT_SET -> {}
     }
     if (remaining() == 0) {
       next.getRestoreBuilder().clearTargetId();

@@ -76,6 +76,7 @@ final class Block {
   static boolean hasTexts(RecordKind kind) {
     return hasClient(kind)
         || kind.shape() == RecordKind.Shape.RANGE
+        || kind.shape() == RecordKind.Shape.TRASH
         || kind.shape() == RecordKind.Shape.QUEUE;
   }
 

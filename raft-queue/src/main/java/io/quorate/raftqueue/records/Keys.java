@@ -87,6 +87,10 @@ final class Keys {
       }
       case DELIVERY, RETURN, REMOVAL ->
           keys.accept(ofPlace(queueId, record.number(Block.POSITION)));
+      case TRASH -> {
+        keys.accept(ofMark(record.number(Block.MARK)));
+        keys.accept(ofPlace(queueId, record.number(Block.POSITION)));
+      }
       case RANGE -> keys.accept(ofRanges(queueId));
       case QUEUE -> {
         keys.accept(ofGoneQueue(queueId));

@@ -237,7 +237,7 @@ class NoLossTest {
       await(broker.delete(target, new DeleteCondition(false, true, false)));
       Commit.Publish copy =
           new Commit.Publish(message("", 1), PublishOptions.NONE, List.of(target), true, true);
-      Commit.Withdrawal withdrawal = new Commit.Withdrawal(source, List.of(1L), true);
+      Commit.Withdrawal withdrawal = new Commit.Withdrawal(source, List.of(1L), null);
       Commit move = new Commit(List.of(copy), List.of(), List.of(), List.of(withdrawal));
 
       assertThatThrownBy(() -> await(broker.commit(move))).hasMessageContaining("had no effect");

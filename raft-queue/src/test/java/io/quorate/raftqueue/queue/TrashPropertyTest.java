@@ -7,15 +7,19 @@ import io.quorate.log.v1.Batch;
 import io.quorate.log.v1.CloseQueue;
 import io.quorate.log.v1.CreateQueue;
 import io.quorate.log.v1.DeleteQueue;
+import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Disposal;
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Operation;
+import io.quorate.log.v1.Producer;
 import io.quorate.log.v1.Purge;
 import io.quorate.log.v1.Run;
+import io.quorate.log.v1.SetTrashLabel;
 import io.quorate.log.v1.StoredQueue;
 import io.quorate.log.v1.TrashChange;
 import io.quorate.log.v1.TrashLabel;
+import io.quorate.log.v1.TrashRestore;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.storage.MemoryPages;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
@@ -25,6 +29,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -34,6 +40,7 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,6 +63,14 @@ class TrashPropertyTest {
   private final NavigableMap<Long, NavigableMap<Long, String>> queues = new TreeMap<>();
   private final NavigableMap<Long, NavigableMap<Long, String>> entries = new TreeMap<>();
   private final Map<Long, Set<Long>> letters = new HashMap<>();
+
+  /** The entry that takes single messages, by their queue and cause. */
+  private final Map<List<Object>, Long> open = new HashMap<>();
+
+  private final Map<Long, Long> taken = new HashMap<>();
+  private final Map<Long, Long> openedMs = new HashMap<>();
+  private int level;
+  private long timeMs = 1;
   private long lastQueue;
   private long lastEntry;
   private Random random;
@@ -68,11 +83,12 @@ class TrashPropertyTest {
   @MethodSource("seeds")
   void keepsExactlyWhatWasRemoved(long seed) throws IOException {
     random = new Random(seed);
+    level = seed % 4 == 0 ? 4 : 5;
     create();
     create();
     for (int step = 0; step < 120; step++) {
       long queue = any(queues.keySet());
-      switch (random.nextInt(14)) {
+      switch (random.nextInt(level == 4 ? 14 : 22)) {
         case 0, 1, 2, 3 ->
             publish(random.nextBoolean() ? List.of(queue) : List.copyOf(queues.keySet()));
         case 4 -> reject(queue);
@@ -81,6 +97,10 @@ class TrashPropertyTest {
         case 8 -> changeEntry();
         case 9 -> restart(step);
         case 10 -> compare();
+        case 14, 15, 16, 17 -> reachDeliveryLimit(queue);
+        case 18 -> loseLetters(queue);
+        case 19 -> reuseNumber(queue);
+        case 20 -> timeMs += random.nextLong(ShardTrash.PERIOD_MS);
         default -> page(queue);
       }
       assertThat(paged.digest()).isEqualTo(plain.digest());
@@ -112,9 +132,16 @@ class TrashPropertyTest {
         .containsOnly(0L);
   }
 
+  private Batch batchOf(Operation.Builder operation) {
+    return Batch.newBuilder()
+        .setLevel(level)
+        .setTimeMs(timeMs)
+        .addRuns(Run.newBuilder().addOperations(operation))
+        .build();
+  }
+
   private void apply(Operation.Builder operation) {
-    Batch batch =
-        Batch.newBuilder().setLevel(4).addRuns(Run.newBuilder().addOperations(operation)).build();
+    Batch batch = batchOf(operation);
     plain.apply(batch, ApplyListener.NONE);
     paged.apply(batch, ApplyListener.NONE);
   }
@@ -131,6 +158,12 @@ class TrashPropertyTest {
     queues.put(++lastQueue, new TreeMap<>());
     letters.put(lastQueue, new HashSet<>());
     apply(Operation.newBuilder().setCreateQueue(CreateQueue.newBuilder().setQueueId(lastQueue)));
+    if (level >= 5) {
+      SetTrashLabel.Builder set = SetTrashLabel.newBuilder().setQueueId(lastQueue);
+      apply(
+          Operation.newBuilder()
+              .setSetTrashLabel(set.setLabel(label(lastQueue).build().toByteString())));
+    }
   }
 
   private void publish(List<Long> ids) {
@@ -162,6 +195,72 @@ class TrashPropertyTest {
                     .setDeadLetter(true)));
   }
 
+  /** It drops a few messages in any order, or a long run of them. */
+  private void reachDeliveryLimit(long queue) {
+    List<Long> positions =
+        new ArrayList<>(
+            random.nextInt(3) == 0
+                ? queues.get(queue).keySet().stream().limit(random.nextInt(600)).toList()
+                : someOf(queue));
+    positions.removeAll(letters.get(queue));
+    if (random.nextBoolean()) {
+      Collections.shuffle(positions, random);
+    }
+    positions.forEach(at -> collect(queue, Exit.DELIVERY_LIMIT, queues.get(queue).remove(at)));
+    Drop.Builder drop = Removal.DELIVERY_LIMIT.toDrop(queue).addAllPositions(positions);
+    Operation.Builder operation = Operation.newBuilder().setDrop(drop);
+    plain.apply(batchOf(operation), ApplyListener.NONE);
+    // A replica that is behind must not give up what the leader has in its trash.
+    paged.store().shed(plain.store().kept());
+    assertThat(paged.store().shedBytes()).isZero();
+    paged.apply(batchOf(operation), ApplyListener.NONE);
+    apply(operation);
+  }
+
+  private void loseLetters(long queue) {
+    for (long at : new TreeSet<>(letters.get(queue))) {
+      collect(queue, Exit.DEAD_LETTER_UNROUTABLE, queues.get(queue).remove(at));
+      apply(
+          Operation.newBuilder()
+              .setAck(
+                  DeliveredMessages.newBuilder()
+                      .setQueueId(queue)
+                      .addPositions(at)
+                      .setCause(DeliveredMessages.Cause.UNROUTABLE)));
+    }
+    letters.get(queue).clear();
+  }
+
+  /** Only what a client has numbered may be a new message. */
+  private void reuseNumber(long queue) {
+    Producer.Builder producer =
+        Producer.newBuilder().setName("p" + random.nextLong()).setSequence(1);
+    queues.get(queue).put(plain.queue(queue).nextPosition(), "first");
+    collect(queue, Exit.NUMBER_REUSED, "second");
+    for (String body : List.of("first", "second", "sent again")) {
+      apply(
+          Operation.newBuilder()
+              .setEnqueue(
+                  Enqueue.newBuilder()
+                      .addQueueIds(queue)
+                      .setProducer(producer.setIsClient(!body.equals("sent again")))
+                      .setMessage(Message.newBuilder().setBody(ByteString.copyFromUtf8(body)))));
+    }
+  }
+
+  private void collect(long queue, Exit exit, String body) {
+    Long number = open.get(List.of(queue, exit));
+    if (number == null
+        || !entries.containsKey(number)
+        || timeMs - openedMs.get(number) >= ShardTrash.PERIOD_MS) {
+      number = ++lastEntry;
+      open.put(List.of(queue, exit), number);
+      openedMs.put(number, timeMs);
+      entries.put(number, new TreeMap<>());
+    }
+    entries.get(number).put(taken.merge(number, 1L, Long::sum), body);
+  }
+
   private static TrashLabel.Builder label(long queue) {
     return TrashLabel.newBuilder().setQueue(StoredQueue.newBuilder().setId(queue));
   }
@@ -190,6 +289,9 @@ class TrashPropertyTest {
                       .setQueueId(queue)
                       .setDisposal(Disposal.newBuilder().setIsForever(isForever))));
       proposeLetters(queue, someOf(queue)); // a closed queue keeps these messages for the trash
+    }
+    if (level >= 5) {
+      letters.get(queue).clear(); // the trash takes them too
     }
     remove(queue, Long.MAX_VALUE, List.of(), !isForever);
     queues.remove(queue);
@@ -224,6 +326,9 @@ class TrashPropertyTest {
         entry.clear();
       }
       default -> {
+        open.values().remove(number);
+        TrashRestore.Builder restore = TrashRestore.newBuilder().setTargetId(1);
+        apply(Operation.newBuilder().setTrash(change.clone().setRestore(restore)));
         change.setRestoredUpTo(any(entry.keySet()));
         entry.headMap(change.getRestoredUpTo(), true).clear();
       }

@@ -151,8 +151,8 @@ class CommitTest {
     List<Commit.Withdrawal> acks =
         hasAcks
             ? List.of(
-                new Commit.Withdrawal(home, List.of(1L, 2L), false),
-                new Commit.Withdrawal(source, List.of(1L), false))
+                new Commit.Withdrawal(home, List.of(1L, 2L), Commit.Deletion.UNNAMED),
+                new Commit.Withdrawal(source, List.of(1L), Commit.Deletion.UNNAMED))
             : List.of();
     Commit.Publish small = publish(target, 1);
     List<Commit.Publish> messages = new ArrayList<>(List.of(publish(home, 4 << 20)));
@@ -343,7 +343,7 @@ class CommitTest {
   @Test
   void aRefusedCommitLeavesItsTargetEmpty() {
     QueueRef target = declare("target", TARGET);
-    Commit.Withdrawal missing = new Commit.Withdrawal(home, List.of(1L), true);
+    Commit.Withdrawal missing = new Commit.Withdrawal(home, List.of(1L), null);
 
     CompletableFuture<Void> committed =
         node.committer.apply(

@@ -91,7 +91,7 @@ class OwnWorkTest {
                 Collections.nCopies(count, publish),
                 List.of(),
                 List.of(),
-                List.of(new Commit.Withdrawal(from, positions, true))));
+                List.of(new Commit.Withdrawal(from, positions, null))));
   }
 
   @ParameterizedTest

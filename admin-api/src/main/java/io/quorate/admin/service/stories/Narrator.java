@@ -169,6 +169,7 @@ record Narrator(
       case DEAD_LETTER_REFUSED ->
           "dropped by " + queue + ": a queue of its dead-letter exchange has refused the message";
       case PURGED, QUEUE_DELETED -> removal(record, queue);
+      case TRASHED -> "kept in the trash, see 'quorate trash list'";
       case RETENTION -> "removed from " + queue + " by its retention, or by a trim";
       case OMITTED, QUEUE_GONE -> "further steps are left out here, because there are too many";
     };

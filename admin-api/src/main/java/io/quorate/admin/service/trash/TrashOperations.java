@@ -10,6 +10,7 @@ import io.quorate.admin.v1.DropTrashEntriesResponse;
 import io.quorate.admin.v1.RestoredDefinitions;
 import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.DropLimits;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
@@ -173,8 +174,22 @@ public record TrashOperations(Services services, UserDefinition user) {
               }
               return new TargetPreparation(services, user, entry.queue(), to)
                   .run(entry.bytes())
-                  .thenCompose(prepared -> begin(entry, prepared, after));
+                  .thenCompose(
+                      prepared -> begin(entry, requireRaisedLimits(entry, prepared), after));
             });
+  }
+
+  /** The limit would hold when the restored messages come, and so destroy them. */
+  private TargetPreparation.Prepared requireRaisedLimits(
+      TrashEntry entry, TargetPreparation.Prepared prepared) {
+    QueueDefinition target = prepared.target();
+    if (entry.newLimits().isAnyKeptBy(DropLimits.of(services.catalog().settings(target)))) {
+      throw refusal(
+          entry,
+          "queue '%s' has the limit that has removed these messages (%s); correct its policy first, or restore into a queue without that limit"
+              .formatted(target.name(), entry.newLimits().describe()));
+    }
+    return prepared;
   }
 
   private CompletableFuture<RestoreView> begin(

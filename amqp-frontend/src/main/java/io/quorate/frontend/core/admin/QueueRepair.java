@@ -347,7 +347,9 @@ public final class QueueRepair {
           intake.commit(
               messages,
               List.of(),
-              List.of(new Commit.Withdrawal(source.ref(), positions, !copies.isEmpty())));
+              List.of(
+                  new Commit.Withdrawal(
+                      source.ref(), positions, copies.isEmpty() ? Commit.Deletion.UNNAMED : null)));
     }
     return committed.thenRunAsync(
         () -> {

@@ -156,7 +156,8 @@ public final class BackupQueues {
             state.store(),
             queue.messages(),
             listed.definition(),
-            Instant.parse(manifest.getTime()).toEpochMilli());
+            Instant.parse(manifest.getTime()).toEpochMilli(),
+            Column.DEAD_LETTER);
     return after -> {
       try {
         return saved.read(after, SavedParts.MAX_MESSAGES).join();

@@ -289,7 +289,8 @@ public final class ClusterBroker implements Broker {
               .setName(number.producer())
               .setEpoch(number.epoch())
               .setSequence(number.sequence())
-              .setFloor(number.floor()));
+              .setFloor(number.floor())
+              .setIsClient(number.isOfClient()));
       enqueue.setIsKeptIfRefused(number.isKeptIfRefused());
     }
     return enqueue;

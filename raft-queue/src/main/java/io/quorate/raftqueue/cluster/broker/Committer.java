@@ -31,6 +31,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -371,16 +372,18 @@ final class Committer {
   }
 
   private static Operation operation(Commit.Withdrawal withdrawal) {
-    return Operation.newBuilder()
-        .setAck(
-            DeliveredMessages.newBuilder()
-                .setQueueId(withdrawal.queue().id())
-                .addAllPositions(withdrawal.positions())
-                .setCause(
-                    withdrawal.isMove()
-                        ? DeliveredMessages.Cause.MOVED
-                        : DeliveredMessages.Cause.DELETED))
-        .build();
+    DeliveredMessages.Builder messages =
+        DeliveredMessages.newBuilder()
+            .setQueueId(withdrawal.queue().id())
+            .addAllPositions(withdrawal.positions())
+            .setCause(DeliveredMessages.Cause.MOVED);
+    Commit.Deletion deletion = withdrawal.deletion();
+    if (deletion != null) {
+      messages.setCause(DeliveredMessages.Cause.DELETED).setDisposalMs(deletion.timeMs());
+      messages.getDisposalBuilder().setIsForever(deletion.isForever());
+      Optional.ofNullable(deletion.user()).ifPresent(messages.getDisposalBuilder()::setUser);
+    }
+    return Operation.newBuilder().setAck(messages).build();
   }
 
   private static Operation operation(Commit.Release release) {

@@ -46,7 +46,7 @@ final class Relocation {
       if (now == null) {
         return null;
       }
-      withdrawals.add(new Commit.Withdrawal(now, withdrawal.positions(), withdrawal.isMove()));
+      withdrawals.add(new Commit.Withdrawal(now, withdrawal.positions(), withdrawal.deletion()));
     }
     return new Commit(messages, releases, commit.offsets(), withdrawals, commit.home());
   }

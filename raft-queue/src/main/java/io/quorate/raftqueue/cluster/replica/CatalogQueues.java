@@ -142,6 +142,11 @@ public final class CatalogQueues implements QueueDefinitions {
   }
 
   @Override
+  public @Nullable TrashLabel labelOfMessages(long queueId) {
+    return catalog.trashLabels().ofMessages(queueId);
+  }
+
+  @Override
   public void auditRemoval(
       long queueId, @Nullable QueueDefinition former, @Nullable Disposal disposal, long messages) {
     new RemovalAudit(catalog).write(queueId, former, disposal, messages);

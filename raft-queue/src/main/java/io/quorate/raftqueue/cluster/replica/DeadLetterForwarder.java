@@ -372,7 +372,8 @@ public final class DeadLetterForwarder {
   }
 
   private static PublishOptions.Number number(DeadLetter letter, boolean isKept) {
-    return new PublishOptions.Number(letter.producer(), 0, letter.number(), letter.floor(), isKept);
+    return new PublishOptions.Number(
+        letter.producer(), 0, letter.number(), letter.floor(), isKept, false);
   }
 
   /**

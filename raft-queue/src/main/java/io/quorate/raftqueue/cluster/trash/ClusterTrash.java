@@ -5,13 +5,16 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.link.v1.Ping;
 import io.quorate.link.v1.TrashQuery;
 import io.quorate.link.v1.TrashRoomReport;
+import io.quorate.log.v1.Disposal;
 import io.quorate.log.v1.TrashChange;
 import io.quorate.log.v1.TrashLabel;
 import io.quorate.log.v1.TrashRestore;
 import io.quorate.log.v1.TrashSummary;
+import io.quorate.message.v1.Message;
 import io.quorate.message.v1.SavedPart;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.SavedQueue;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.trash.Trash;
@@ -255,6 +258,21 @@ public final class ClusterTrash implements Trash, AutoCloseable {
     return CompletableFuture.allOf(
         changes.entrySet().stream()
             .map(one -> client.change(one.getKey(), one.getValue()))
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  @Override
+  public CompletableFuture<Void> keep(
+      String vhost, String name, TrashEntry.Cause cause, List<Message> messages) {
+    List<Integer> all = shards().stream().sorted().toList();
+    int shard = all.get(Math.floorMod(name.hashCode(), all.size()));
+    TrashLabel label = labels.ofName(vhost, name, shard, Disposal.Cause.valueOf(cause.name()));
+    if (label == null || node.catalog().membership().level() < Release.LEVEL_5) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return CompletableFuture.allOf(
+        messages.stream()
+            .map(message -> client.add(shard, label, message))
             .toArray(CompletableFuture<?>[]::new));
   }
 

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.cluster.trash;
 import io.quorate.log.v1.Disposal;
 import io.quorate.log.v1.TrashRecord;
 import io.quorate.log.v1.TrashSummary;
+import io.quorate.raftqueue.api.trash.TrashEntry;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -32,13 +33,15 @@ final class Eviction {
   /** An {@link Origin} with the entries of more requests counts as a program. */
   static final int FEW = 10;
 
+  /** What the broker has removed ranks behind all purges, and before the deletions of programs. */
+  private static final int BY_BROKER = Integer.MAX_VALUE / 2;
+
   /** The entries of one user with one cause. */
   private record Origin(Disposal disposal, boolean isTemporary) {
-    static Origin of(TrashRecord record) {
-      Disposal disposal = record.getLabel().getDisposal();
-      long lifeMs = record.getLabel().getTimeMs() - record.getQueueCreatedMs();
+    static Origin of(Part entry) {
+      long lifeMs = entry.label().getTimeMs() - entry.summary().getRecord().getQueueCreatedMs();
       return new Origin(
-          disposal, disposal.getCause() != Disposal.Cause.PURGED && lifeMs < TEMPORARY_MS);
+          entry.label().getDisposal(), entry.cause().isDeletion() && lifeMs < TEMPORARY_MS);
     }
   }
 
@@ -60,7 +63,7 @@ final class Eviction {
   private record Ranked(Part entry, int rank) {}
 
   private static final Comparator<Part> LATEST_FIRST =
-      Comparator.<Part>comparingLong(entry -> entry.label().getTimeMs())
+      Comparator.<Part>comparingLong(Part::lastMs)
           .thenComparingLong(Part::number)
           .thenComparingInt(Part::shard)
           .reversed();
@@ -112,9 +115,7 @@ final class Eviction {
     Set<Long> arrived =
         entries.stream()
             .filter(
-                entry ->
-                    !entry.summary().getRecord().getWasMoving()
-                        && entry.label().getDisposal().getCause() != Disposal.Cause.PURGED)
+                entry -> !entry.summary().getRecord().getWasMoving() && entry.cause().isDeletion())
             .map(entry -> entry.label().getQueue().getId())
             .collect(Collectors.toSet());
     List<Ranked> ranked = new ArrayList<>();
@@ -122,14 +123,17 @@ final class Eviction {
     for (Part entry : entries) {
       TrashRecord record = entry.summary().getRecord();
       boolean isRestoring = Part.isRestoring(entry.summary());
-      if ((nowMs - entry.label().getTimeMs()) / (isRestoring ? 2 : 1) >= retentionMs) {
+      if ((nowMs - entry.lastMs()) / (isRestoring ? 2 : 1) >= retentionMs) {
         leave.accept(Exit.NEEDLESS, entry);
       } else if (isRestoring) {
         ranked.add(new Ranked(entry, -1));
       } else if (record.getWasMoving() && arrived.contains(entry.label().getQueue().getId())) {
         leave.accept(Exit.NEEDLESS, entry);
+      } else if (entry.cause().isByBroker()) {
+        boolean isRepeated = entry.cause() == TrashEntry.Cause.REPEATED;
+        ranked.add(new Ranked(entry, isRepeated ? Integer.MAX_VALUE : BY_BROKER));
       } else {
-        origins.computeIfAbsent(Origin.of(record), same -> new ArrayList<>()).add(entry);
+        origins.computeIfAbsent(Origin.of(entry), same -> new ArrayList<>()).add(entry);
       }
     }
     origins.forEach(
@@ -155,7 +159,8 @@ final class Eviction {
             if (origin.isTemporary() && acts.size() > MAX_TEMPORARY_ACTS) {
               leave.accept(Exit.TEMPORARY, entry);
             } else {
-              ranked.add(new Ranked(entry, isProgram ? i + 1 : 0));
+              int first = entry.cause().isDeletion() ? BY_BROKER + 1 : 1;
+              ranked.add(new Ranked(entry, isProgram ? first + i : 0));
             }
           }
         });

@@ -6,6 +6,7 @@ import io.quorate.log.v1.TrashRecord;
 import io.quorate.log.v1.TrashSummary;
 import io.quorate.raftqueue.api.trash.TrashEntry;
 import io.quorate.raftqueue.catalog.TrashLabels;
+import io.quorate.raftqueue.operation.LimitCodec;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -23,6 +24,15 @@ record Part(int shard, TrashSummary summary) {
 
   TrashLabel label() {
     return summary.getRecord().getLabel();
+  }
+
+  TrashEntry.Cause cause() {
+    return TrashEntry.Cause.valueOf(label().getDisposal().getCause().name());
+  }
+
+  /** When it has taken its latest message. Its time in the trash counts from then. */
+  long lastMs() {
+    return Math.max(label().getTimeMs(), summary.getRecord().getGrowth().getLastMs());
   }
 
   long number() {
@@ -67,10 +77,12 @@ record Part(int shard, TrashSummary summary) {
             .toList(),
         TrashLabels.decode(label),
         label.getVhostId(),
-        TrashEntry.Cause.valueOf(disposal.getCause().name()),
+        parts.get(0).cause(),
         disposal.hasUser() ? disposal.getUser() : null,
+        LimitCodec.decode(label.getNewLimits()),
         label.getTimeMs(),
-        label.getTimeMs() + retentionMs,
+        last.lastMs(),
+        last.lastMs() + retentionMs,
         records.stream().mapToLong(TrashRecord::getMessages).sum(),
         records.stream().mapToLong(TrashRecord::getRestored).sum(),
         all.stream().mapToLong(TrashSummary::getRemaining).sum(),

@@ -14,6 +14,7 @@ import io.quorate.raftqueue.catalog.TrashLabels;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.queue.TrashedQueue;
 import io.quorate.raftqueue.queue.saved.SavedParts;
+import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.shard.ShardReplica;
 import io.quorate.raftqueue.stream.StreamState;
 import io.quorate.raftqueue.system.PlainText;
@@ -139,7 +140,11 @@ final class Restorer implements AutoCloseable {
         TrashLabel label = entry.summary().getRecord().getLabel();
         part =
             new SavedParts.OfQueue(
-                    state.store(), entry.messages(), TrashLabels.holderOf(label), label.getTimeMs())
+                    state.store(),
+                    entry.messages(),
+                    TrashLabels.holderOf(label),
+                    label.getTimeMs(),
+                    Column.HISTORY)
                 .read(0, maxMessages);
       } else {
         long offset = stream.firstOffset();

@@ -6,10 +6,13 @@ import io.quorate.link.v1.TrashQuery;
 import io.quorate.link.v1.TrashReply;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.TrashChange;
+import io.quorate.log.v1.TrashLabel;
 import io.quorate.log.v1.TrashSummary;
+import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.client.ShardClient;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -79,6 +82,20 @@ record TrashClient(Map<Integer, ShardClient> clients) {
               client(shard).send(Operation.newBuilder().setTrash(change).build(), outcome -> {});
               return ask(shard, nothing);
             });
+  }
+
+  /** Like a publish, it waits for as long as the shard has no leader. */
+  CompletableFuture<Void> add(int shard, TrashLabel label, Message message) {
+    Operation.Builder operation = Operation.newBuilder();
+    operation.getTrashBuilder().getAdditionBuilder().setLabel(label).setMessage(message);
+    CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+    client(shard).send(operation.build(), outcome::complete);
+    return outcome.thenAccept(
+        known -> {
+          if (known != Outcome.ACCEPTED) {
+            throw new RefusedException(Reason.UNAVAILABLE, "the trash has not taken a message");
+          }
+        });
   }
 
   CompletableFuture<Long> lastSequence(QueueRef queue, String producer) {

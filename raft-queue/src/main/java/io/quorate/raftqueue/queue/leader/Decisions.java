@@ -18,10 +18,12 @@ import io.quorate.raftqueue.queue.leader.limits.VhostQuota;
 import io.quorate.raftqueue.queue.leader.moves.ShardMoves;
 import io.quorate.raftqueue.queue.leader.transactions.Transactions;
 import io.quorate.raftqueue.queue.leader.turns.Act;
+import io.quorate.raftqueue.queue.leader.turns.Turn;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -312,8 +314,7 @@ final class Decisions {
     Enqueue.Builder placed = null;
     for (int i = 0; i < enqueue.getQueueIdsCount(); i++) {
       QueueLeader queue = queues.find(enqueue.getQueueIds(i));
-      Placement placement =
-          queue == null ? null : queue.place(enqueue, queue.beginTurn(hasLease), cannotWait);
+      Placement placement = queue == null ? null : place(queue, enqueue, hasLease, cannotWait);
       if (placement != null && placed == null) {
         placed = enqueue.toBuilder().clearTtlMs();
         for (int before = 0; before < i; before++) {
@@ -325,6 +326,16 @@ final class Decisions {
       }
     }
     return placed == null ? operation : operation.toBuilder().setEnqueue(placed).build();
+  }
+
+  private static @Nullable Placement place(
+      QueueLeader queue, Enqueue enqueue, boolean hasLease, boolean cannotWait) {
+    Turn turn = queue.beginTurn(hasLease);
+    queue.recorded().recordLimits(turn.settings());
+    if (enqueue.getProducer().getIsClient()) { // only apply knows whether the number is new
+      queue.recorded().recordLabel();
+    }
+    return queue.place(enqueue, turn, cannotWait);
   }
 
   private Need needOf(Operation operation) {

@@ -31,9 +31,14 @@ public final class SavedParts {
    * The saved messages of a queue.
    *
    * @param timeMs when they were saved; their own times to live have stood still since then
+   * @param leftOut messages with a value in this column are not restored
    */
   public record OfQueue(
-      MessageStore store, QueueMessages messages, QueueDefinition queue, long timeMs) {
+      MessageStore store,
+      QueueMessages messages,
+      QueueDefinition queue,
+      long timeMs,
+      Column leftOut) {
 
     /** Reads the messages after a position, on the thread that owns the store. */
     public CompletableFuture<SavedPart> read(long after, int maxMessages) {
@@ -64,7 +69,7 @@ public final class SavedParts {
       for (long at = messages.firstFrom(after + 1);
           at >= 0 && positions.size() < maxMessages;
           at = messages.firstFrom(at + 1)) {
-        if (!messages.isDeadLetter(at)) {
+        if (messages.value(leftOut, at) == 0) {
           bytes += messages.size(at);
           if (bytes > MAX_BYTES && !positions.isEmpty()) {
             break;
@@ -89,7 +94,7 @@ public final class SavedParts {
               .setDelayKey(messages.value(Column.DELAY_KEY, position))
               .setIsReplaced(messages.value(Column.REPLACED, position) > 0);
       long expiresAtMs = messages.value(Column.EXPIRES_AT, position);
-      if (expiresAtMs != 0) {
+      if (expiresAtMs != 0 && !messages.isDeadLetter(position)) {
         saved.setTtlMs(Math.max(0, expiresAtMs - Math.max(timeMs, readyAtMs)));
       }
       if (settings.maxPriority() > 0) {

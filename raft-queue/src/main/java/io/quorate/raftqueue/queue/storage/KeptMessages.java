@@ -16,16 +16,32 @@ import java.util.Map;
  *     and the position after it
  */
 public record KeptMessages(Map<Long, List<Long>> ranges) {
+  /** The positions of a queue from one up to, and without, another. */
+  record Range(long queueId, long from, long to) {}
+
+  /**
+   * A replica that is behind still has in a queue what the trash has collected since, and must not
+   * give it up. So the origin of these messages counts too.
+   */
   static KeptMessages of(Collection<QueueMessages> queues) {
+    List<Range> all = new ArrayList<>();
+    for (QueueMessages queue : queues) {
+      for (Chunk chunk : queue.index().all()) {
+        all.add(
+            new Range(
+                queue.queueId(), chunk.first + chunk.next(0), chunk.first + chunk.last() + 1));
+      }
+      if (queue.origin != null && queue.count() > 0) {
+        all.add(queue.origin);
+      }
+    }
+    // The ranges of a queue can overlap with those of its entries in the trash.
+    all.sort(Comparator.comparingLong(Range::from));
     Map<Long, List<Long>> ranges = new HashMap<>();
-    List<Chunk> chunks = new ArrayList<>();
-    queues.forEach(queue -> chunks.addAll(queue.index().all()));
-    // The chunks of a queue can overlap with those of its entries in the trash.
-    chunks.sort(Comparator.comparingLong(chunk -> chunk.first + chunk.next(0)));
-    for (Chunk chunk : chunks) {
-      List<Long> bounds = ranges.computeIfAbsent(chunk.queue.queueId(), id -> new ArrayList<>());
-      long from = chunk.first + chunk.next(0);
-      long to = chunk.first + chunk.last() + 1;
+    for (Range range : all) {
+      List<Long> bounds = ranges.computeIfAbsent(range.queueId(), id -> new ArrayList<>());
+      long from = range.from();
+      long to = range.to();
       if (!bounds.isEmpty() && bounds.get(bounds.size() - 1) >= from) {
         to = Math.max(to, bounds.remove(bounds.size() - 1));
       } else {

@@ -100,6 +100,19 @@ public final class MessageStore {
     return entry;
   }
 
+  /**
+   * Creates the messages of an entry that a {@link MessageCollector} fills. They have an id and
+   * positions of their own. They leave memory as a backlog does, so that messages which come one by
+   * one share their pages.
+   */
+  public QueueMessages createCollection(long number, long nextPosition) {
+    return createQueue(FIRST_TRASH_KEY + number, nextPosition);
+  }
+
+  static boolean isCollection(QueueMessages messages) {
+    return messages.queueId() >= FIRST_TRASH_KEY;
+  }
+
   public void deleteTrash(long number) {
     QueueMessages entry = Objects.requireNonNull(queues.remove(FIRST_TRASH_KEY + number));
     trash.remove(entry);

@@ -16,7 +16,7 @@ import java.util.Set;
  */
 final class PageLayout {
   /** Bounds the memory of a paged chunk, and the reads that load it. */
-  private static final int MAX_BORROWED_PAGES = 16;
+  static final int MAX_BORROWED_PAGES = 16;
 
   /** Loading a chunk reads at most so many times its size from the pages of others. */
   private static final int MAX_READ_FACTOR = 4;

@@ -220,7 +220,8 @@ final class PageReader {
     boolean isOwn =
         record.getQueueId() == chunk.queue.queueId() && record.getFirstPosition() == chunk.first;
     int index = Collections.binarySearch(record.getSlotsList(), places.recordSlot(slot));
-    if (!(page.isShared || isOwn) || index < 0 || index >= record.getMessagesCount()) {
+    boolean isBorrowed = page.isShared || MessageStore.isCollection(chunk.queue);
+    if (!(isBorrowed || isOwn) || index < 0 || index >= record.getMessagesCount()) {
       return null;
     }
     Message message = record.getMessages(index);

@@ -42,6 +42,9 @@ public final class QueueMessages {
   /** The sweep of {@link IdleChunks} in which it began to deliver that chunk. */
   int readAheadSweep;
 
+  /** See {@link #setOrigin}. */
+  KeptMessages.@Nullable Range origin;
+
   QueueMessages(
       long queueId, MessageStore store, long nextPosition, ResidentQueues residentQueues) {
     this.residentQueues = residentQueues;
@@ -55,6 +58,15 @@ public final class QueueMessages {
 
   long queueId() {
     return queueId;
+  }
+
+  MessageStore store() {
+    return store;
+  }
+
+  /** These messages have come from a range of another queue. See {@link KeptMessages}. */
+  public void setOrigin(long originId, long from, long to) {
+    origin = from < to ? new KeptMessages.Range(originId, from, to) : null;
   }
 
   /** The position of the next message. */
@@ -87,6 +99,11 @@ public final class QueueMessages {
     return index.all().stream()
         .mapToLong(chunk -> Totals.CHUNK_OVERHEAD + Totals.PAGE_OVERHEAD + chunk.keptBytes())
         .sum();
+  }
+
+  /** As {@link #indexBytes}, more roughly and in constant time. */
+  public long roughIndexBytes() {
+    return index.size() * (Totals.CHUNK_OVERHEAD + 2 * Totals.PAGE_OVERHEAD) + 2 * count;
   }
 
   public boolean has(long position) {
@@ -317,16 +334,21 @@ public final class QueueMessages {
   }
 
   /**
-   * Takes what a {@link #purge} that keeps letters is about to remove from a queue. It shares the
-   * pages and the bodies, so it reads and writes nothing.
+   * Takes what a {@link #purge} is about to remove from a queue. It shares the pages and the
+   * bodies, so it reads and writes nothing.
+   *
+   * @param leftOut messages with a value in this column are not taken
    */
-  public void addPurgedOf(QueueMessages source, long upTo, NavigableSet<Long> except) {
+  public void addPurgedOf(
+      QueueMessages source, long upTo, NavigableSet<Long> except, Column leftOut) {
     for (Chunk original : source.index.all()) {
       Chunk chunk = original.copyFor(this);
       add(chunk);
-      if (!isWithin(chunk, upTo, except) || chunk.has(Column.DEAD_LETTER)) {
+      if (!isWithin(chunk, upTo, except) || chunk.has(leftOut)) {
         removeEach(
-            chunk, Long.MAX_VALUE, at -> at <= upTo && !except.contains(at) && !isDeadLetter(at));
+            chunk,
+            Long.MAX_VALUE,
+            at -> at <= upTo && !except.contains(at) && value(leftOut, at) == 0);
       }
     }
     endRemoval();
@@ -498,7 +520,7 @@ public final class QueueMessages {
   }
 
   /** Removes a chunk without shared messages in one step, and without reading its page. */
-  private void removeWhole(Chunk chunk) {
+  void removeWhole(Chunk chunk) {
     count -= chunk.count();
     totals.messages -= chunk.count();
     bytes -= chunk.bytes;

@@ -40,6 +40,18 @@ public final class Remnant {
         Collections.unmodifiableMap(arguments));
   }
 
+  /** The queue that a remnant was, as far as it is known. Any other queue is returned as it is. */
+  public static QueueDefinition formerQueue(QueueDefinition queue) {
+    String name = formerName(queue.name(), queue.arguments());
+    if (name == null) {
+      return queue;
+    }
+    Map<String, Object> arguments = new LinkedHashMap<>(queue.arguments());
+    arguments.remove(FORMER_NAME);
+    return new QueueDefinition(
+        queue.ref(), queue.vhost(), name, queue.durable(), false, false, null, arguments);
+  }
+
   /** Null unless the queue is a remnant. */
   static @Nullable String formerName(String name, Map<String, ?> arguments) {
     return name.startsWith(PREFIX) && arguments.get(FORMER_NAME) instanceof String former

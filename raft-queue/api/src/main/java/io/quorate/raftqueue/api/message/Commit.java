@@ -51,9 +51,20 @@ public record Commit(
    * Removes messages that no consumer has. The commit is refused unless each of them is ready or
    * delayed.
    *
-   * @param isMove whether the commit publishes them again; it only decides how they are counted
+   * @param deletion null if the commit publishes them again
    */
-  public record Withdrawal(QueueRef queue, List<Long> positions, boolean isMove) {}
+  public record Withdrawal(QueueRef queue, List<Long> positions, @Nullable Deletion deletion) {}
+
+  /**
+   * An operator deletes messages. Those of one user and time form one entry of the trash.
+   *
+   * @param user empty for the operator, and null if it is unknown
+   * @param timeMs when the request began; 0 for the entry of the present hour
+   * @param isForever whether the messages do not go to the trash
+   */
+  public record Deletion(@Nullable String user, long timeMs, boolean isForever) {
+    public static final Deletion UNNAMED = new Deletion(null, 0, false);
+  }
 
   /**
    * A message for queues, as {@code Broker.publish} takes it.

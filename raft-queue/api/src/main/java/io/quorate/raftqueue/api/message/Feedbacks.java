@@ -18,5 +18,16 @@ public final class Feedbacks {
    */
   public static final Feedback FORGIVEN = UNSENT.toBuilder().setIsInterrupted(true).build();
 
+  /** Of a rejection by a bridge whose destination has no queue. The trash takes the message. */
+  public static final Feedback UNROUTABLE =
+      FAILED.toBuilder().setDiscard(Feedback.Discard.UNROUTABLE).build();
+
+  /**
+   * Of a rejection by a protocol or a bridge that cannot pass the message on. The trash takes the
+   * message, unless it becomes a dead letter.
+   */
+  public static final Feedback UNDELIVERABLE =
+      FAILED.toBuilder().setDiscard(Feedback.Discard.UNDELIVERABLE).build();
+
   private Feedbacks() {}
 }

@@ -123,11 +123,18 @@ public record PublishOptions(
    * @param floor all messages of the producer below this number were answered
    * @param isKeptIfRefused whether the producer keeps a refused message, which no queue then
    *     dead-letters.
+   * @param isOfClient whether a client has given the number. It may have given it to another
+   *     message before, so the trash takes what a queue does not store
    */
   public record Number(
-      String producer, long epoch, long sequence, long floor, boolean isKeptIfRefused) {
+      String producer,
+      long epoch,
+      long sequence,
+      long floor,
+      boolean isKeptIfRefused,
+      boolean isOfClient) {
     public Number(String producer, long epoch, long sequence, long floor) {
-      this(producer, epoch, sequence, floor, false);
+      this(producer, epoch, sequence, floor, false, false);
     }
   }
 }

@@ -62,7 +62,10 @@ public enum RecordKind {
   QUEUE_GONE(Shape.QUEUE),
 
   /** No file has it. It stands for the records that a search has left out of its reply. */
-  OMITTED(Shape.GAP);
+  OMITTED(Shape.GAP),
+
+  /** It follows the record that says why the message has left its queue, or has not entered it. */
+  TRASHED(Shape.TRASH);
 
   /** Which parts of a {@link MessageRecord} are set. */
   public enum Shape {
@@ -98,7 +101,12 @@ public enum RecordKind {
      */
     QUEUE,
     /** The mark or the place. The amount is the number of records. */
-    GAP
+    GAP,
+    /**
+     * The place, or the mark and the queue. The amount is the number of the entry in the shard that
+     * has made the record, and the texts are those of a {@link #RANGE}.
+     */
+    TRASH
   }
 
   private final Shape shape;

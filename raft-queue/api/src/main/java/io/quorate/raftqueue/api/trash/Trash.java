@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.api.trash;
 
 import com.google.protobuf.ByteString;
+import io.quorate.message.v1.Message;
 import io.quorate.message.v1.SavedPart;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.SavedQueue;
@@ -85,6 +86,14 @@ public interface Trash {
 
   /** Removes entries with their messages. One that does not exist is no error. */
   CompletableFuture<Void> drop(List<TrashEntry> entries);
+
+  /**
+   * Keeps messages that are in no queue of this cluster, as if a queue of this name had had them.
+   * It completes when they are committed, or at once if the trash is off. As with a publish, the
+   * caller bounds what is in flight.
+   */
+  CompletableFuture<Void> keep(
+      String vhost, String name, TrashEntry.Cause cause, List<Message> messages);
 
   // ---- queues from a backup
 

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.api.trash;
 
+import io.quorate.raftqueue.api.catalog.DropLimits;
 import io.quorate.raftqueue.api.catalog.SavedQueue;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.List;
@@ -8,13 +9,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one purge or deletion has removed. Times are in milliseconds since 1970.
+ * What one purge or deletion has removed, or the single messages of one queue, cause and hour.
+ * Times are in milliseconds since 1970.
  *
  * @param parts what the shards keep of the transit queues and of the queue: the empty ones, then
  *     the others in the order of their messages
  * @param vhostId tells its virtual host from a later one of the same name
  * @param user empty for the operator, and null for the broker
- * @param messages how many it began with
+ * @param newLimits with the cause NEW_LIMIT, the limits that have removed the messages
+ * @param lastMs when it has taken its latest message
+ * @param messages how many it has taken
  * @param remaining how many it still has
  * @param bytes about what these take on the disk of each replica
  * @param heapBytes about what it takes in the memory of each replica
@@ -28,7 +32,9 @@ public record TrashEntry(
     long vhostId,
     Cause cause,
     @Nullable String user,
+    DropLimits newLimits,
     long timeMs,
+    long lastMs,
     long expiresMs,
     long messages,
     long restored,
@@ -71,7 +77,33 @@ public record TrashEntry(
     PURGED,
     EXPIRED,
     AUTO_DELETED,
-    VHOST_DELETED
+    VHOST_DELETED,
+    /** An operator has deleted single messages. */
+    MESSAGES_DELETED,
+    DELIVERY_LIMIT,
+    DEAD_LETTER_UNROUTABLE,
+    DEAD_LETTER_REFUSED,
+    DEAD_LETTER_CYCLE,
+    /** A limit that did not hold when the messages came has removed them. */
+    NEW_LIMIT,
+    /** The queue had taken their numbers before, and they may be new messages. */
+    NUMBER_REUSED,
+    /** As {@link #NUMBER_REUSED}, from a producer with an epoch or a floor. */
+    REPEATED,
+    /** A bridge or a delaying exchange has found no queue for them. */
+    UNROUTABLE,
+    /** A protocol or a bridge could not pass them on. */
+    UNDELIVERABLE;
+
+    /** Whether the broker has removed single messages without being asked. */
+    public boolean isByBroker() {
+      return compareTo(MESSAGES_DELETED) > 0;
+    }
+
+    /** Whether the queue was deleted. */
+    public boolean isDeletion() {
+      return this != PURGED && compareTo(MESSAGES_DELETED) < 0;
+    }
   }
 
   public enum State {

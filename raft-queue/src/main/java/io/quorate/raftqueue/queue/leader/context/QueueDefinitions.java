@@ -94,6 +94,11 @@ public interface QueueDefinitions {
     return null;
   }
 
+  /** The label under which single messages of a queue go to the trash; null if they do not. */
+  default @Nullable TrashLabel labelOfMessages(long queueId) {
+    return null;
+  }
+
   /**
    * Reports that a purge or a deletion takes messages from a queue.
    *

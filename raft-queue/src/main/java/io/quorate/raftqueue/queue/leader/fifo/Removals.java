@@ -9,6 +9,7 @@ import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Purge;
 import io.quorate.log.v1.TrashLabel;
 import io.quorate.raftqueue.api.message.Feedbacks;
+import io.quorate.raftqueue.queue.Exit;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.leader.consumers.FrontendSession;
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes each operation that removes messages from a classic or quorum queue, and decides whether
- * they stay as letters. {@code Forwarder} ends those letters.
+ * they stay as letters. {@code Forwarder} ends those letters. {@link Exit} says which of the others
+ * go to the trash.
  *
  * <p>Invariant: a message leaves by a rule, or without the letter that a rule may want, only in a
  * turn that has the catalog's lease.
@@ -79,7 +81,7 @@ public final class Removals {
     return switch (reason) {
       case ACKED -> ack(asker, positions, turn);
       case REJECTED -> reject(((ByAck) asker).ack(), positions, turn);
-      case WITHDRAWN -> ((ByAck) asker).ack();
+      case WITHDRAWN -> asRequested(((ByAck) asker).ack(), positions);
       case PURGED -> purge(asker);
       case EXPIRED -> byRule(Removal.EXPIRED, positions, turn);
       case OVER_LENGTH -> byRule(Removal.OVER_LENGTH, positions, turn);
@@ -89,7 +91,19 @@ public final class Removals {
   }
 
   private Operation byRule(Removal removal, List<Long> positions, Turn turn) {
-    return Operation.newBuilder().setDrop(drop(removal, positions, turn)).build();
+    Drop.Builder drop = drop(removal, positions, turn);
+    if (!drop.getDeadLetter()) {
+      queue.recorded().recordLimits(turn.settings());
+      queue.recorded().recordLabel();
+    }
+    return Operation.newBuilder().setDrop(drop).build();
+  }
+
+  private Operation asRequested(Operation ack, List<Long> positions) {
+    if (Exit.of(ack.getAck()).fate() == Exit.Fate.TRASHED) {
+      queue.recorded().recordLabel();
+    }
+    return Operations.withPositions(ack, positions, List.of());
   }
 
   private Drop.Builder drop(Removal removal, List<Long> positions, Turn turn) {
@@ -105,8 +119,8 @@ public final class Removals {
 
   private Operation reject(Operation ack, List<Long> positions, Turn turn) {
     Drop.Builder drop = drop(Removal.REJECTED, positions, turn);
-    if (!drop.getDeadLetter()) {
-      return Operations.withPositions(ack, positions, List.of());
+    if (!drop.getDeadLetter() || Exit.of(ack.getAck()) == Exit.UNROUTABLE) {
+      return asRequested(ack, positions);
     }
     queue.states.unacked().onBecomingLetters(positions);
     DeliveredMessages messages = ack.getAck();

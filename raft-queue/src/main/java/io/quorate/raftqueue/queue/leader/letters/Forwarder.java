@@ -469,6 +469,9 @@ public abstract class Forwarder {
   private void settle(Letter letter, Cause cause) {
     letter.state = State.SETTLED; // it stays in flight
     runAwaited();
+    if (cause != Cause.FORWARDED) {
+      queue.recorded().recordLabel();
+    }
     context.append(
         Operation.newBuilder()
             .setAck(

@@ -18,6 +18,7 @@ import io.quorate.raftqueue.queue.leader.consumers.Unacked;
 import io.quorate.raftqueue.queue.leader.context.Operations;
 import io.quorate.raftqueue.queue.leader.turns.Act;
 import io.quorate.raftqueue.queue.leader.turns.Phase;
+import io.quorate.raftqueue.queue.leader.turns.RecordedRules;
 import io.quorate.raftqueue.queue.leader.turns.Turn;
 import java.util.List;
 import java.util.function.Predicate;
@@ -182,6 +183,8 @@ public interface QueueLeader extends QueueListener {
 
   /** They may be out of date. */
   QueueSettings settings();
+
+  RecordedRules recorded();
 
   /** Its definition may have changed. */
   void readSettings();

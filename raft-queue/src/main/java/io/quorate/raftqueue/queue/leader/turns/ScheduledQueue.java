@@ -30,6 +30,7 @@ public abstract class ScheduledQueue implements QueueListener {
   public final Scheduler scheduler;
   private final long id;
   private final QueueTimers timers = new QueueTimers(this);
+  private final RecordedRules recorded = new RecordedRules(this);
 
   /** Whether it is listed in {@link DeliveryTurns}. */
   public boolean touched;
@@ -147,6 +148,10 @@ public abstract class ScheduledQueue implements QueueListener {
   }
 
   // ---- the catalog
+
+  public final RecordedRules recorded() {
+    return recorded;
+  }
 
   public final @Nullable QueueDefinition definition() {
     return context.definitions().find(id);

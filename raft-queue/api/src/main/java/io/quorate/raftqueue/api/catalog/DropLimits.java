@@ -1,0 +1,71 @@
+package io.quorate.raftqueue.api.catalog;
+
+import static io.quorate.raftqueue.api.catalog.QueueSettings.UNLIMITED;
+
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The limits by which a queue or a stream drops messages, and which a policy can change. {@link
+ * QueueSettings} has their meanings.
+ */
+public record DropLimits(long messageTtl, long maxLength, long maxBytes, long maxAgeMs) {
+
+  public static final DropLimits NONE = new DropLimits(UNLIMITED, UNLIMITED, UNLIMITED, UNLIMITED);
+
+  /** A length limit that refuses new messages drops none. */
+  public static DropLimits of(QueueSettings settings) {
+    boolean dropsHead = settings.overflow() == QueueSettings.Overflow.DROP_HEAD;
+    return new DropLimits(
+        settings.messageTtl(),
+        dropsHead ? settings.maxLength() : UNLIMITED,
+        dropsHead ? settings.maxBytes() : UNLIMITED,
+        settings.maxAgeMs());
+  }
+
+  /** Those that a queue has without any policy. */
+  public static DropLimits ofArguments(QueueDefinition queue) {
+    return of(QueueSettings.of(queue.arguments(), Map.of(), Map.of()));
+  }
+
+  /** Leaves out each limit that is not lower than its counterpart. */
+  public DropLimits lowerThan(DropLimits other) {
+    return new DropLimits(
+        messageTtl < other.messageTtl ? messageTtl : UNLIMITED,
+        maxLength < other.maxLength ? maxLength : UNLIMITED,
+        maxBytes < other.maxBytes ? maxBytes : UNLIMITED,
+        maxAgeMs < other.maxAgeMs ? maxAgeMs : UNLIMITED);
+  }
+
+  /** Takes the higher value of each limit. */
+  public DropLimits loosenedBy(DropLimits other) {
+    return new DropLimits(
+        Math.max(messageTtl, other.messageTtl),
+        Math.max(maxLength, other.maxLength),
+        Math.max(maxBytes, other.maxBytes),
+        Math.max(maxAgeMs, other.maxAgeMs));
+  }
+
+  /** Whether other limits are at least as low in one of those that are set here. */
+  public boolean isAnyKeptBy(DropLimits other) {
+    return !lowerThan(other).equals(this);
+  }
+
+  /** Lists those that are set, as the keys of a policy. */
+  public String describe() {
+    return Stream.of(
+            Map.entry("message-ttl=%d", messageTtl),
+            Map.entry("max-length=%d", maxLength),
+            Map.entry("max-length-bytes=%d", maxBytes),
+            Map.entry("max-age=%ds", maxAgeMs == UNLIMITED ? UNLIMITED : maxAgeMs / 1_000))
+        .filter(limit -> limit.getValue() != UNLIMITED)
+        .map(limit -> String.format(Locale.ROOT, limit.getKey(), limit.getValue()))
+        .collect(Collectors.joining(" "));
+  }
+
+  public boolean limitsLength() {
+    return maxLength != UNLIMITED || maxBytes != UNLIMITED;
+  }
+}

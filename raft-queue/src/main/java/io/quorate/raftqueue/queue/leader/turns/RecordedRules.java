@@ -1,0 +1,93 @@
+package io.quorate.raftqueue.queue.leader.turns;
+
+import com.google.protobuf.ByteString;
+import io.quorate.log.v1.Operation;
+import io.quorate.log.v1.SetLimits;
+import io.quorate.log.v1.SetTrashLabel;
+import io.quorate.log.v1.TrashLabel;
+import io.quorate.raftqueue.api.catalog.DropLimits;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.cluster.Release;
+import io.quorate.raftqueue.operation.LimitCodec;
+import io.quorate.raftqueue.queue.QueueState;
+import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells the replicas of a queue what they need to send a message to the trash, because they know no
+ * settings: the limits that hold, and the queue's label. Each method appends an operation only if
+ * the log has something else, and comes before the operation that depends on it.
+ */
+public final class RecordedRules {
+
+  private final ScheduledQueue queue;
+
+  // What this leader has proposed last; null if the state is current.
+  private @Nullable DropLimits limits;
+  private @Nullable ByteString label;
+
+  // What they were last compared with, so that most calls cost one comparison.
+  private @Nullable QueueSettings limitsSource;
+  private @Nullable QueueSettings labelSource;
+  private @Nullable Object labelVersion;
+
+  RecordedRules(ScheduledQueue queue) {
+    this.queue = queue;
+  }
+
+  /** A message is about to enter the queue under these settings, or to be dropped by them. */
+  @SuppressWarnings("ReferenceEquality") // the queue keeps its settings until they may have changed
+  public void recordLimits(QueueSettings settings) {
+    QueueDefinition definition = settings == limitsSource ? null : definitionIfRecorded();
+    if (definition == null) {
+      return;
+    }
+    limitsSource = settings;
+    QueueState state = queue.state();
+    DropLimits recorded = limits != null || state == null ? limits : state.limits().present();
+    DropLimits own = DropLimits.ofArguments(definition);
+    DropLimits present = DropLimits.of(settings);
+    if (definition.ref().replicated() && !present.equals(recorded == null ? own : recorded)) {
+      limits = present;
+      queue.context.append(
+          Operation.newBuilder()
+              .setSetLimits(
+                  SetLimits.newBuilder()
+                      .setQueueId(queue.id())
+                      .setLimits(LimitCodec.encode(present))
+                      .setOwn(LimitCodec.encode(own))));
+    }
+  }
+
+  /** An operation follows that can send a message to the trash. */
+  @SuppressWarnings("ReferenceEquality") // as above
+  public void recordLabel() {
+    QueueDefinitions definitions = queue.context.definitions();
+    Object version = definitions.settingsVersion();
+    QueueSettings settings = queue.settings();
+    if ((settings == labelSource && version == labelVersion) || definitionIfRecorded() == null) {
+      return;
+    }
+    TrashLabel found = definitions.labelOfMessages(queue.id());
+    if (found == null && !definitions.exists(queue.id())) {
+      return; // another thread has just deleted it, and the former label still holds
+    }
+    labelSource = settings;
+    labelVersion = version;
+    QueueState state = queue.state();
+    ByteString stored = state == null ? ByteString.EMPTY : state.trashLabel();
+    ByteString present = found == null ? ByteString.EMPTY : found.toByteString();
+    if (!present.equals(label == null ? stored : label)) {
+      label = present;
+      queue.context.append(
+          Operation.newBuilder()
+              .setSetTrashLabel(
+                  SetTrashLabel.newBuilder().setQueueId(queue.id()).setLabel(present)));
+    }
+  }
+
+  private @Nullable QueueDefinition definitionIfRecorded() {
+    return queue.context.definitions().level() >= Release.LEVEL_5 ? queue.definition() : null;
+  }
+}
