@@ -72,7 +72,8 @@ public final class PublishHeaders {
   public static PublishOptions options(Map<String, Object> headers, long ttlMs, int priority) {
     PublishOptions.Number number = number(headers);
     Object delay = headers.get(DELAY); // only a delaying exchange reads more than integers
-    long delayMs = isInteger(delay) ? DelayHeader.millis(delay) : 0;
+    long delayMs =
+        isInteger(delay) && !DelayHeader.isTooLong(delay) ? DelayHeader.millis(delay) : 0;
     long group = PublishOptions.group(headers.get(PublishOptions.GROUP));
     return ttlMs == QueueSettings.UNLIMITED
             && number == null
@@ -164,7 +165,8 @@ public final class PublishHeaders {
     return ((Number) value).longValue();
   }
 
-  private static RefusedException invalid(String header, String expected) {
+  /** Refuses a message for the value of a header. */
+  public static RefusedException invalid(String header, String expected) {
     return new RefusedException(
         RefusedException.Reason.PRECONDITION_FAILED,
         "invalid header '%s': expected %s".formatted(header, expected));

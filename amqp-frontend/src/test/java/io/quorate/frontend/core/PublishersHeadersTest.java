@@ -187,7 +187,7 @@ class PublishersHeadersTest extends ChannelFixture {
             Map.of("x-producer", 17, "x-sequence", 1),
             Map.of("x-producer", "#1", "x-sequence", 1),
             Map.of("x-group", 17),
-            Map.of("x-delay", Long.MAX_VALUE),
+            Map.of("x-delay", "9".repeat(30)),
             Map.of("x-delay", 600_000.5),
             Map.of("x-delay", "soon"),
             Map.of("x-delay", "600000"))) {
@@ -210,6 +210,48 @@ class PublishersHeadersTest extends ChannelFixture {
   }
 
   @Test
+  void a_delay_beyond_ten_years_is_refused_wherever_it_would_count() throws Exception {
+    String text = "9".repeat(30);
+    declareDelayingExchange();
+    assertDelayIsRefused("", 315_360_000_001L);
+    for (Object delay : List.of(315_360_000_001L, text, Double.POSITIVE_INFINITY)) {
+      assertDelayIsRefused(work, delay);
+    }
+    try (RawAmqp10Client client =
+        sendAmqp10("/queues/" + work, Map.of(new Symbol("x-delay"), Long.MAX_VALUE), Map.of())) {
+      assertThat(String.valueOf(client.next(Detach.class).error()))
+          .contains("invalid header 'x-delay'");
+    }
+    assertThat(channel.queuePurge(work).getMessageCount()).isZero();
+  }
+
+  @Test
+  void a_dead_letter_with_a_delay_beyond_ten_years_waits_at_a_delaying_exchange() throws Exception {
+    declareDelayingExchange();
+    String source = work + "-source";
+    channel.queueDeclare(
+        source, true, false, false, Map.of("x-max-length", 0, "x-dead-letter-exchange", work));
+    publish("", source, Map.of("x-delay", "9".repeat(30)));
+    publish("", source, Map.of("now", true));
+    assertThat(awaitHeaders()).containsKey("now");
+    assertThat(channel.queuePurge(work).getMessageCount()).isEqualTo(1);
+  }
+
+  private void declareDelayingExchange() throws Exception {
+    channel.exchangeDeclare(
+        work, "x-delayed-message", false, false, Map.of("x-delayed-type", "fanout"));
+    channel.queueBind(work, work, "");
+  }
+
+  private void assertDelayIsRefused(String exchange, Object delay) throws Exception {
+    assertThatThrownBy(() -> publish(exchange, work, Map.of("x-delay", delay)))
+        .hasStackTraceContaining("reply-code=406")
+        .hasStackTraceContaining("invalid header 'x-delay': expected at most 315360000000");
+    channel = channel.getConnection().createChannel();
+    channel.confirmSelect();
+  }
+
+  @Test
   void an_annotation_that_demands_nothing_passes() throws Exception {
     try (RawAmqp10Client client =
         sendAmqp10("/queues/" + work, Map.of(new Symbol("x-producer"), "billing"), Map.of())) {
@@ -229,9 +271,7 @@ class PublishersHeadersTest extends ChannelFixture {
 
   @Test
   void a_delaying_exchange_reads_a_delay_from_a_string() throws Exception {
-    channel.exchangeDeclare(
-        work, "x-delayed-message", false, false, Map.of("x-delayed-type", "fanout"));
-    channel.queueBind(work, work, "");
+    declareDelayingExchange();
     publish(work, "", Map.of("x-delay", "600000"));
     assertThat(channel.basicGet(work, true)).isNull();
     publish(work, "", Map.of("x-delay", "soon"));
@@ -243,8 +283,7 @@ class PublishersHeadersTest extends ChannelFixture {
       publish(work, "", Map.of("x-delay", delay));
       assertThat(awaitHeaders()).containsEntry("x-delay", -20L);
     }
-    for (Object none :
-        List.of(315_360_000_001L, "9".repeat(30), Double.NaN, Double.POSITIVE_INFINITY, true)) {
+    for (Object none : List.of(Double.NaN, true)) {
       publish(work, "", Map.of("x-delay", none));
       assertThat(awaitHeaders().get("x-delay")).hasToString(none.toString());
     }

@@ -11,7 +11,9 @@ import io.quorate.raftqueue.api.catalog.BoundedRouting;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.DelayHeader;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.FieldValues;
 import io.quorate.raftqueue.api.catalog.KeyHeaders;
+import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -36,7 +38,7 @@ public final class Router {
   private final LongSupplier nanoClock;
   private final boolean delaysEverywhere;
   private final boolean readsNumbers;
-  private final boolean readsCancellations;
+  private final boolean isOfPublisher;
   private long steps;
   private boolean wasRefreshed;
   private long refreshedNanos;
@@ -49,15 +51,16 @@ public final class Router {
   }
 
   /**
-   * @param readsCancellations false for messages that a queue has stored: they are no requests
+   * @param isOfPublisher false for messages that a queue has stored: they are no requests, and
+   *     nobody could correct their headers
    */
   Router(
       Broker broker,
       SettingValues settings,
       String vhost,
       LongSupplier nanoClock,
-      boolean readsCancellations) {
-    this.readsCancellations = readsCancellations;
+      boolean isOfPublisher) {
+    this.isOfPublisher = isOfPublisher;
     this.delaysEverywhere = settings.get(AmqpSettings.DELAY_EVERYWHERE).equals("true");
     this.readsNumbers = settings.get(AmqpSettings.NUMBERED_MESSAGES).equals("true");
     this.broker = broker;
@@ -111,7 +114,7 @@ public final class Router {
 
   /** Null unless the message is a cancellation. One from a transit queue was stored there. */
   private @Nullable Object cancelledKey(Publication message) {
-    Object key = readsCancellations ? message.headers().get(KeyHeaders.CANCEL) : null;
+    Object key = isOfPublisher ? message.headers().get(KeyHeaders.CANCEL) : null;
     return key == null || PublishHeaders.isOfTransit(message.options()) ? null : key;
   }
 
@@ -176,10 +179,24 @@ public final class Router {
     return readsNumbers || PublishHeaders.isOfTransit(options) ? options : options.withoutNumber();
   }
 
-  /** What a delaying exchange on the route of a message makes it wait. */
+  /**
+   * What a delaying exchange on the route of a message makes it wait. Refuses a publisher's delay
+   * that is too long, because the message would otherwise arrive at once or vanish for years.
+   */
   private long delayAtExchange(Publication message) {
-    long delayMs = DelayHeader.millis(message.headers().get(DelayHeader.NAME));
-    return delayMs > 0 && passesDelayingExchange(message) ? delayMs : 0;
+    Object header = message.headers().get(DelayHeader.NAME);
+    long delayMs = DelayHeader.millis(header);
+    if (delayMs == 0) {
+      return 0;
+    }
+    boolean isAtExchange = passesDelayingExchange(message);
+    if (isOfPublisher
+        && DelayHeader.isTooLong(header)
+        && (isAtExchange || (delaysEverywhere && FieldValues.isInteger(header)))) {
+      throw PublishHeaders.invalid(
+          DelayHeader.NAME, "at most " + QueueArgument.MAX_MILLIS + " milliseconds (ten years)");
+    }
+    return isAtExchange ? delayMs : 0;
   }
 
   private boolean passesDelayingExchange(Publication message) {

@@ -58,6 +58,7 @@ final class AmqpDifferences {
               m ->
                   (m.is(OUTCOME, "basic.get-ok", "basic.get-empty")
                           && m.follows("header x-delay=[1-9]\\d*L?[,}]"))
+                      || quorateSays(m, "invalid header 'x-delay'")
                       || (m.is("header x-(producer|sequence).*", ".*", ABSENT)
                           && m.follows("x-producer='.*x-sequence=[1-9]"))
                       || (quorateSays(m, "invalid header 'x-(producer|sequence)")

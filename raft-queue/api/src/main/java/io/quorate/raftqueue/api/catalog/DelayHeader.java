@@ -20,9 +20,18 @@ public final class DelayHeader {
   /**
    * Milliseconds that a message waits; 0 if the value is no delay. Text and fractions count, since
    * some clients can send nothing else. As with RabbitMQ's plugin, a delay that was served is
-   * negative. A number beyond ten years is something else of an application, such as a timestamp.
+   * negative. No message waits for more than ten years.
    */
   public static long millis(@Nullable Object value) {
+    return Math.min(asked(value), QueueArgument.MAX_MILLIS);
+  }
+
+  /** A number beyond ten years is mostly something else, such as a timestamp. */
+  public static boolean isTooLong(@Nullable Object value) {
+    return asked(value) > QueueArgument.MAX_MILLIS;
+  }
+
+  private static long asked(@Nullable Object value) {
     Object read = value instanceof byte[] text ? new String(text, StandardCharsets.UTF_8) : value;
     double millis = 0;
     if (read instanceof Number number) {
@@ -30,7 +39,7 @@ public final class DelayHeader {
     } else if (read instanceof String text && DECIMAL.matcher(text).matches()) {
       millis = Double.parseDouble(text);
     }
-    return millis > 0 && (long) millis <= QueueArgument.MAX_MILLIS ? (long) millis : 0;
+    return millis > 0 ? (long) millis : 0;
   }
 
   /** Whether a message passes a delaying exchange: the first, or one further on its route. */
