@@ -25,7 +25,7 @@ final class Omissions {
    * Arguments and keys of policies that name the exchange for messages that have no other place.
    */
   private static final List<String> FALLBACKS =
-      List.of("x-dead-letter-exchange", "dead-letter-exchange", "alternate-exchange");
+      List.of("x-dead-letter-exchange", "dead-letter-exchange", PolicyDefinition.ALTERNATE);
 
   private final Catalog catalog;
   private final ImportReport report;

@@ -27,7 +27,6 @@ record Export(JsonNode file, Map<String, Topology> all) {
   private static final Set<String> HELD = Set.of(Bridges.SHOVEL, "federation-upstream");
 
   static final String OPERATOR_POLICY = "operator_policy";
-  static final String ALTERNATE = "alternate-exchange";
 
   private static final String DEFAULT_TYPE = "default_queue_type";
 

@@ -5,6 +5,7 @@ import static io.quorate.bridge.migration.Management.path;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.vertx.core.http.HttpMethod;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -45,7 +46,7 @@ record Rebinding(RabbitSide rabbit, String vhost, String queue) {
     String alternate = Topology.ownName(queue + ".reserve-alternate");
     rabbit.declare(vhost, Topology.Queue.reserveFor(queue));
     declare(alternate, Map.of());
-    declare(junction(), Map.of("alternate-exchange", alternate));
+    declare(junction(), Map.of(PolicyDefinition.ALTERNATE, alternate));
     rabbit.bind(link(alternate, to));
     rabbit.unbind(link(alternate, from), RabbitSide.WITHOUT_KEY);
     if (!direct.isEmpty()) {

@@ -197,7 +197,8 @@ final class SettingsComparison {
   }
 
   private static boolean isOfQueues(String key) {
-    return !PolicyDefinition.WITHOUT_EFFECT.contains(key) && !key.equals(Export.ALTERNATE);
+    return !PolicyDefinition.WITHOUT_EFFECT.contains(key)
+        && !key.equals(PolicyDefinition.ALTERNATE);
   }
 
   private static boolean differ(

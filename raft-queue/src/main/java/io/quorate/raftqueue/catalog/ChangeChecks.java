@@ -118,9 +118,8 @@ final class ChangeChecks {
     if (change instanceof CatalogChange.PutVhost c
         && c.vhost().retryCounts() != RetryCounts.ALL
         && catalog.membership().level() < Release.LEVEL_5) {
-      throw new RefusedException(
-          RefusedException.Reason.PRECONDITION_FAILED,
-          "retry-counts 'failures' needs feature level 5: when all nodes run this release, run 'quorate cluster upgrade'");
+      throw QueueArguments.needsUpgrade("retry-counts=" + c.vhost().retryCounts().label())
+          .toException();
     }
     return requireFit(CatalogCodec.encode(change));
   }

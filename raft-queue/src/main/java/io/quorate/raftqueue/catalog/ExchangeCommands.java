@@ -2,6 +2,7 @@ package io.quorate.raftqueue.catalog;
 
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeleteExchange;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.ExchangeNode;
@@ -82,7 +83,7 @@ final class ExchangeCommands {
       return verdict.isOfLevel1()
           || ExchangeType.named(exchange.definition().type()) == ExchangeType.DELAYED;
     }
-    return argument.equals(ExchangeNode.ALTERNATE)
+    return argument.equals(PolicyDefinition.ALTERNATE)
         || (verdict.isOfLevel1() && exchange.type().isExchangeProperty(argument));
   }
 }

@@ -11,7 +11,6 @@ import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.QueueType;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.catalog.PolicyIndex.Match;
-import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -231,7 +230,7 @@ final class Policies {
   }
 
   private boolean namesAlternates() {
-    return keyCounts.containsKey(ExchangeNode.ALTERNATE);
+    return keyCounts.containsKey(PolicyDefinition.ALTERNATE);
   }
 
   // ---- the settings of a queue
@@ -249,7 +248,8 @@ final class Policies {
   /** The alternate exchange that the policy of an exchange names, or null. */
   @Nullable String alternateExchange(ExchangeDefinition exchange) {
     PolicyDefinition policy = namesAlternates() ? find(exchange) : null;
-    return policy != null && policy.settings().get(ExchangeNode.ALTERNATE) instanceof String name
+    return policy != null
+            && policy.settings().get(PolicyDefinition.ALTERNATE) instanceof String name
         ? name
         : null;
   }

@@ -11,7 +11,6 @@ import io.quorate.raftqueue.api.catalog.QueueType;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.stream.StreamAge;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
-import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import io.quorate.raftqueue.catalog.routing.TableValues;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -49,7 +48,7 @@ public final class QueueArguments {
 
   /** What is wrong with a setting of a policy, or null. */
   static @Nullable String checkPolicyKey(boolean operator, String key, @Nullable Object value) {
-    if (key.equals(ExchangeNode.ALTERNATE) && !operator) {
+    if (key.equals(PolicyDefinition.ALTERNATE) && !operator) {
       return value instanceof String
           ? null
           : "expected the name of an exchange, got " + TableValues.describe(value);
@@ -80,7 +79,7 @@ public final class QueueArguments {
       return operator
           ? "not a limit, expected one of " + known
           : "unknown key, expected "
-              + ExchangeNode.ALTERNATE
+              + PolicyDefinition.ALTERNATE
               + ", "
               + PolicyDefinition.HISTORY_STREAM
               + " or one of "

@@ -11,7 +11,6 @@ import io.quorate.raftqueue.api.catalog.QueueMove;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
-import io.quorate.raftqueue.catalog.routing.ExchangeNode;
 import io.quorate.raftqueue.catalog.routing.ExchangeType;
 import io.quorate.raftqueue.catalog.routing.QueueDestination;
 import io.quorate.raftqueue.catalog.routing.TableValues;
@@ -165,13 +164,13 @@ final class Validity {
       return Refusals.reservedExchange(name);
     }
     String exchange = Refusals.exchange(declared.vhost(), name);
-    if (declared.arguments().containsKey(ExchangeNode.ALTERNATE)
-        && !(declared.arguments().get(ExchangeNode.ALTERNATE) instanceof String)) {
+    if (declared.arguments().containsKey(PolicyDefinition.ALTERNATE)
+        && !(declared.arguments().get(PolicyDefinition.ALTERNATE) instanceof String)) {
       return Refusals.precondition(
           "invalid type '"
-              + TableValues.typeName(declared.arguments().get(ExchangeNode.ALTERNATE))
+              + TableValues.typeName(declared.arguments().get(PolicyDefinition.ALTERNATE))
               + "' for arg '"
-              + ExchangeNode.ALTERNATE
+              + PolicyDefinition.ALTERNATE
               + "' in "
               + exchange);
     }

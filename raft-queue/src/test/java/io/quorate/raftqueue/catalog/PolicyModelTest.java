@@ -98,7 +98,7 @@ class PolicyModelTest {
     } else {
       Map<String, Object> settings =
           !operator && random.nextInt(4) == 0
-              ? Map.of(ExchangeNode.ALTERNATE, oneOf(NAMES))
+              ? Map.of(PolicyDefinition.ALTERNATE, oneOf(NAMES))
               : Map.of("max-length", 1L);
       String target = operator ? "queues" : oneOf(List.of("all", "queues", "exchanges"));
       put(
@@ -140,7 +140,7 @@ class PolicyModelTest {
         PolicyDefinition policy = find(vhost, name, false, "exchanges");
         assertThat(catalog.policy(exchange.definition())).isEqualTo(policy);
         assertThat(exchange.alternate())
-            .isEqualTo(policy == null ? null : policy.settings().get(ExchangeNode.ALTERNATE));
+            .isEqualTo(policy == null ? null : policy.settings().get(PolicyDefinition.ALTERNATE));
       }
     }
   }

@@ -2,13 +2,11 @@ package io.quorate.raftqueue.catalog.routing;
 
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.KeyHeaders;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import org.jspecify.annotations.Nullable;
 
 /** An exchange with the bindings of which it is the source. */
 public final class ExchangeNode implements Destination {
-
-  /** The argument that names the exchange for messages without a matching binding. */
-  public static final String ALTERNATE = "alternate-exchange";
 
   private final ExchangeDefinition definition;
   private final ExchangeType type;
@@ -38,7 +36,7 @@ public final class ExchangeNode implements Destination {
     this.type = type;
     this.deduplicationId = KeyHeaders.isDeduplicating(definition) ? id : -1;
     this.index = type.newIndex(definition);
-    this.alternate = (String) definition.arguments().get(ALTERNATE);
+    this.alternate = (String) definition.arguments().get(PolicyDefinition.ALTERNATE);
   }
 
   public ExchangeDefinition definition() {

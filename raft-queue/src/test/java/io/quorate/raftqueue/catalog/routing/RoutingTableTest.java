@@ -3,6 +3,7 @@ package io.quorate.raftqueue.catalog.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.RoutedMessage;
@@ -220,7 +221,7 @@ class RoutingTableTest {
 
   private ExchangeNode exchange(String name, String type, String alternate) {
     Map<String, Object> arguments =
-        alternate == null ? Map.of() : Map.of(ExchangeNode.ALTERNATE, alternate);
+        alternate == null ? Map.of() : Map.of(PolicyDefinition.ALTERNATE, alternate);
     ExchangeNode node =
         new ExchangeNode(new ExchangeDefinition("/", name, type, true, false, false, arguments));
     table.add(node);

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.api.access;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.InternalQueues;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.TransitQueue;
@@ -130,9 +131,9 @@ public final class Access {
   public void declareExchange(String exchange, Map<String, ?> arguments) {
     requireExchange(Right.CONFIGURE, exchange);
     ExchangeDefinition existing = catalog.exchange(vhost, exchange);
-    if (arguments.get("alternate-exchange") instanceof String alternate
+    if (arguments.get(PolicyDefinition.ALTERNATE) instanceof String alternate
         && (existing == null
-            || !alternate.equals(existing.arguments().get("alternate-exchange")))) {
+            || !alternate.equals(existing.arguments().get(PolicyDefinition.ALTERNATE)))) {
       requireExchange(Right.READ, exchange);
       requireExchange(Right.WRITE, alternate);
     }

@@ -80,6 +80,9 @@ public record PolicyDefinition(
           "target-group-size",
           HISTORY_STREAM);
 
+  /** Names the exchange for unroutable messages. The argument of an exchange has the same name. */
+  public static final String ALTERNATE = "alternate-exchange";
+
   public static final String UPSTREAM = "federation-upstream";
   public static final String UPSTREAM_SET = "federation-upstream-set";
   public static final String UPSTREAM_PATTERN = "federation-upstream-pattern";
@@ -101,7 +104,7 @@ public record PolicyDefinition(
   }
 
   public static boolean isOfExchanges(String key) {
-    return key.equals("alternate-exchange") || OF_FEDERATION.contains(key);
+    return key.equals(ALTERNATE) || OF_FEDERATION.contains(key);
   }
 
   /** Whether a policy with these keys passes over all classic and quorum queues. */

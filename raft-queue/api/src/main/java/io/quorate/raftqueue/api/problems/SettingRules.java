@@ -43,8 +43,6 @@ final class SettingRules {
   /** A migration and federation mark their queues with arguments that begin so. */
   private static final List<String> OWN_MARKS = List.of("x-migration-", "x-internal-");
 
-  private static final String ALTERNATE = "alternate-exchange";
-
   private static final Set<String> OF_POLICIES_ONLY =
       Set.of(PolicyDefinition.HISTORY_STREAM, PolicyDefinition.TRASH);
 
@@ -133,7 +131,7 @@ final class SettingRules {
   private @Nullable String whyKey(PolicyDefinition source, String key, Object value) {
     if (isTuning(key)) {
       return ONLY_RABBITMQ;
-    } else if (key.equals(ALTERNATE)) {
+    } else if (key.equals(PolicyDefinition.ALTERNATE)) {
       return source.appliesTo().equals("all") ? null : "only exchanges have it";
     } else if (key.equals(PolicyDefinition.HISTORY_STREAM)) {
       QueueDefinition stream = catalog.queue(queue.vhost(), String.valueOf(value));
