@@ -157,6 +157,26 @@ tests:
           - {labels: '{job="drained", alertname="QuorateNodeDrained"}', value: 1}
           - {labels: '{job="certificate", alertname="QuorateCertificateEnds"}', value: 1}
 
+  - name: messages in the trash fire their own alert until they are restored, and count as dropped only without a trash
+    interval: 1m
+    input_series:
+      - {series: 'quorate_build{job="kept", instance="a", version="1"}', values: 1x40}
+      - {series: 'quorate_shard_messages_left_total{job="kept", instance="a", shard="0", reason="delivery_limit"}', values: 0x9 50x30}
+      - {series: 'quorate_trash_unasked_messages{job="kept", instance="a", cause="delivery_limit"}', values: 0x9 50x4 0x25}
+      - {series: 'quorate_trash_unasked_messages{job="kept", instance="b", cause="delivery_limit"}', values: 0x9 50x4 0x25}
+      - {series: 'quorate_trash_unasked_messages{job="kept", instance="a", cause="unroutable"}', values: 0x40}
+      - {series: 'quorate_shard_messages_left_total{job="off", instance="a", shard="0", reason="delivery_limit"}', values: 0x9 50x30}
+      - {series: 'quorate_trash_unasked_messages{job="off", instance="a", cause="delivery_limit"}', values: 0x40}
+    promql_expr_test:
+      - expr: count by (job, alertname) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{job="kept", alertname="QuorateMessagesInTrash"}', value: 1}
+          - {labels: '{job="off", alertname="QuorateMessagesDropped"}', value: 1}
+      - expr: count by (job, alertname) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples: [{labels: '{job="off", alertname="QuorateMessagesDropped"}', value: 1}]
+
   - name: the alert of a filling disk has the time and the queues of its own node
     interval: 1m
     input_series:

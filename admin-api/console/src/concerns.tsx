@@ -15,6 +15,7 @@ export interface Concern {
 const PLACES: Record<string, [string, string]> = {
   bridge_failed: ['bridges', 'Bridge'],
   disk_filling: ['cluster', 'Disk'],
+  messages_in_trash: ['trash', 'Trash'],
   stream_consumer_stuck: ['queues', 'Stream'],
 }
 
@@ -24,9 +25,11 @@ export const worstFirst = (concerns: Concern[]) => [...concerns].sort((a, b) => 
 
 export function clusterConcerns(cluster: ClusterHealth | undefined): Concern[] {
   const known = cluster?.named_problems ?? []
+  // the queues and the page of the trash have the details
+  const inTrash = known.filter((one) => one.kind === 'messages_in_trash').slice(0, 1).map((one) => ({ ...one, text: 'the broker has put messages into the trash' }))
   // a change of the nodes that is under way has no kind
   const changes = (cluster?.problems ?? []).filter((text) => !known.some((one) => one.text === text)).map((text) => ({ kind: '', severity: 'warning' as const, text }))
-  return [...known.filter((one) => one.severity !== 'info'), ...changes].map(({ kind, severity, text }) => {
+  return [...known.filter((one) => one.severity !== 'info' && one.kind !== 'messages_in_trash'), ...inTrash, ...changes].map(({ kind, severity, text }) => {
     const [screen, name] = PLACES[kind] ?? ['cluster', 'Cluster']
     return { severity, text: capitalize(text), href: link(screen), link: name }
   })

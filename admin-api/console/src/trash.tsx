@@ -9,10 +9,14 @@ export interface Entry {
   vhost: string
   vhost_deleted: boolean
   queue: string
-  cause: keyof typeof CAUSES
+  cause: string
+  /** For single messages: the cause as a clause, and what to correct before a restore. */
+  reason: string
+  remedy: string
   /** Empty for the operator key, and missing for the broker itself. */
   user?: string
   time_ms: number
+  last_ms: number
   expires_ms: number
   messages: number
   restored: number
@@ -27,12 +31,22 @@ export interface Entry {
 
 export const TRASH = 'quorate/v1/trash'
 
-const CAUSES = { purged: 'Purged', deleted: 'Deleted', expired: 'Expired', auto_deleted: 'Auto-deleted', vhost_deleted: 'Deleted with its virtual host' }
+const CAUSES: Record<string, string> = { purged: 'Purged', deleted: 'Deleted', expired: 'Expired', auto_deleted: 'Auto-deleted', vhost_deleted: 'Deleted with its virtual host', messages_deleted: 'Messages deleted' }
 
 /** Begins a restore, which waits for that of the entry `after`. Returns a sentence if bindings could not return. */
 export async function restore(id: string, to = '', after = '') {
   const begun = await call<{ entry: Entry; bindings_skipped: number; reasons: string[] }>('POST', `${TRASH}/${id}/restore`, { to, after })
   return begun.bindings_skipped === 0 ? '' : `${plural(begun.bindings_skipped, 'binding')} of ${begun.entry.target} could not return: ${begun.reasons.join('; ')}.`
+}
+
+function Happening({ entry }: { entry: Entry }) {
+  const [first, last] = [moment(entry.time_ms / 1000), moment(entry.last_ms / 1000)]
+  return (
+    <span class="told">
+      {CAUSES[entry.cause] ?? `Removed because ${entry.reason}`}
+      {typeof entry.user === 'string' && <> by <bdi>{entry.user || 'the operator'}</bdi></>}, {first === last ? first : `from ${first} to ${last}`}
+    </span>
+  )
 }
 
 function State({ entry }: { entry: Entry }) {
@@ -80,6 +94,7 @@ function Restoration({ entry, ofQueue, onClose }: { entry: Entry; ofQueue: Entry
   return (
     <Dialog title={`Restore ${entry.queue}`} onClose={onClose}>
       <p class="quiet">The queue had {bindings ? plural(bindings.length, 'binding') : '…'} and {settings ? `the arguments ${settings}` : 'no arguments'}.</p>
+      {entry.remedy && <p class="warning">The messages were removed because {entry.reason}. {entry.remedy}, and then restore them.</p>}
       {entry.vhost_deleted && <p>Its virtual host was deleted. The users of a new virtual host {entry.vhost} will be able to read the messages.</p>}
       <Form action={restoreChosen} submit={`Restore ${remainingOf(chosen)}`} onCancel={onClose}>
         {scopes.length > 1 && <Choice label="Entries, the oldest first" value={scope} onValue={setScope} options={scopes.map(([key, name, entries]) => [key, `${name}: ${remainingOf(entries)}`])} />}
@@ -89,7 +104,7 @@ function Restoration({ entry, ofQueue, onClose }: { entry: Entry; ofQueue: Entry
   )
 }
 
-/** What purges and deletions have removed. */
+/** What purges, deletions and the broker have removed. */
 export function Trash() {
   const trash = useFigures<{ entries: Entry[]; silent_shards: number[] }>(TRASH)
   const [filter, setFilter] = useState('')
@@ -114,12 +129,12 @@ export function Trash() {
         label="Trash"
         items={trash.value?.entries.filter((one) => one.queue.includes(filter))}
         keyOf={(one) => one.id}
-        empty={filter ? 'No entries match the filter.' : 'Empty. The messages of a purged or deleted queue wait here, so that you can restore them.'}
+        empty={filter ? 'No entries match the filter.' : 'Empty. The messages of a purged or deleted queue wait here, and those that the broker has had to remove, so that you can restore them.'}
         columns={[
           { name: 'Queue', cell: (one) => <><bdi>{one.queue}</bdi>{(one.vhost !== '/' || one.vhost_deleted) && <span class="quiet"> in {one.vhost_deleted && 'the deleted '}<bdi>{one.vhost}</bdi></span>}</> },
           { name: 'Messages', number: true, wide: true, cell: (one) => count(one.messages) },
           { name: 'Size', number: true, wide: true, cell: (one) => (one.remaining > 0 ? bytes(one.bytes) : '–') },
-          { name: 'What happened', wide: true, cell: (one) => <>{CAUSES[one.cause]}{typeof one.user === 'string' && <> by <bdi>{one.user || 'the operator'}</bdi></>}, {moment(one.time_ms / 1000)}</> },
+          { name: 'What happened', wide: true, cell: (one) => <Happening entry={one} /> },
           { name: 'State', cell: (one) => <State entry={one} /> },
           {
             name: '',

@@ -442,6 +442,30 @@ for (const name of [`exchanges/%2F/${inPath(entry)}`, `queues/%2F/${inPath(work)
   await api('DELETE', name)
 }
 
+// ---- what the broker has put into the trash needs attention, ends a story, and returns with the other entries of its queue
+const capped = 'console.capped'
+await api('PUT', `queues/%2F/${capped}`, { durable: true, arguments: { 'x-dead-letter-exchange': 'nowhere', 'x-max-length': 2 } })
+const publishCapped = (id) => api('POST', 'exchanges/%2F/amq.default/publish', { routing_key: capped, payload: id, payload_encoding: 'string', properties: { message_id: id } })
+for (const id of ['pushed-out', 'second', 'third']) {
+  await publishCapped(id)
+}
+await open('Overview')
+await page.getByRole('listitem').filter({ hasText: capped }).getByText('1 message of the queue is in the trash').waitFor()
+await page.getByRole('listitem').filter({ hasText: 'The broker has put messages into the trash' }).getByRole('link', { name: 'Trash' }).waitFor()
+await check('overview with trash')
+await page.goto(`${address}#/find?by=id&text=pushed-out`)
+await page.getByText('quorate trash restore --id').waitFor()
+await check('story with trash')
+await api('POST', `queues/%2F/${capped}/get`, { count: 1, ackmode: 'ack_requeue_false', encoding: 'auto' })
+await api('DELETE', `queues/%2F/${capped}/contents`)
+await open('Trash')
+await page.getByRole('row').filter({ hasText: capped }).filter({ hasText: 'Removed because the dead-letter exchange was missing' }).getByRole('button', { name: 'Restore' }).click()
+await page.getByLabel('Entries, the oldest first').selectOption('queue')
+await check('restore of all entries')
+await button('Restore 2 messages').click()
+await page.getByText(`Restored into ${capped}`).nth(1).waitFor()
+await api('DELETE', `queues/%2F/${capped}?forever=true`)
+
 // ---- the trash restores under another name, and drops for ever
 const copy = '<img src=x onerror=alert(1)>'
 await api('DELETE', `queues/%2F/${queue}/contents`)

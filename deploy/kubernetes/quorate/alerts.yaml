@@ -275,12 +275,23 @@ groups:
           description: >-
             "quorate queue show" says why its messages do not move, and "quorate queue peek" shows them.
 
+      - alert: QuorateMessagesInTrash
+        expr: max by (job, cause) (quorate_trash_unasked_messages) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: the broker has put {{ $value | humanize }} messages into the trash ({{ $labels.cause }})."
+          description: >-
+            "quorate cluster status" names the queues, what to correct, and the command that restores the messages. Restore or drop them before the
+            trash discards them, by default after a day. See "Messages are in the trash" in docs/troubleshooting.md.
+
       - alert: QuorateMessagesDropped
+        # The first metric also counts the messages that go to the trash, which have their own alert.
         expr: |
           max by (job, reason) (
             increase(quorate_shard_messages_left_total{reason=~"delivery_limit|dead_letter_cycle|dead_letter_unroutable|dead_letter_refused"}[10m])
             or increase(quorate_messages_dropped_total{reason=~"queue-refused|publish-failed|slow-subscriber|too-large|invalid-topic"}[10m])
           ) > 0
+          unless on (job, reason) label_replace(max_over_time(quorate_trash_unasked_messages[15m]) > 0, "reason", "$1", "cause", "(.*)")
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: messages were dropped without a word to their publishers ({{ $labels.reason }})."

@@ -3,6 +3,9 @@ package io.quorate.node;
 import static io.quorate.node.NodeFixture.awaitAsserted;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -43,6 +46,24 @@ class TrashRestartTest extends NodeFixture {
     assertThat(quorate("trash restore orders")).contains("1,000 of 1,000");
     quorate("trash restore events");
     assertThat(quorate("queue peek events")).contains("first");
+  }
+
+  @Test
+  void aProblemOutlastsARestartAndEndsWhenItsEntryExpires() throws Exception {
+    try (Connection connection = connect()) {
+      Channel channel = connection.createChannel();
+      channel.queueDeclare("jobs", true, false, false, Map.of("x-dead-letter-exchange", "nowhere"));
+      quorate("message publish jobs job-1");
+      channel.basicReject(channel.basicGet("jobs", false).getEnvelope().getDeliveryTag(), false);
+      awaitAsserted(() -> assertThat(quorate("queue show jobs")).contains("in the trash"));
+    }
+
+    restartWith("trash.retention", "2h");
+    awaitAsserted(() -> assertThat(quorate("queue show jobs")).contains("in the trash"));
+
+    restartWith("trash.retention", "1s");
+    awaitAsserted(() -> assertThat(quorate("trash list")).doesNotContain("jobs"));
+    awaitAsserted(() -> assertThat(quorate("queue show jobs")).doesNotContain("in the trash"));
   }
 
   @Test

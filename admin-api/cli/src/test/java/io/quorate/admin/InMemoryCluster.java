@@ -439,6 +439,7 @@ public final class InMemoryCluster {
               (proxy, method, arguments) ->
                   switch (method.getName()) {
                     case "whyNotKept", "whyNoRoom" -> null;
+                    case "unasked", "unaskedOf" -> List.of();
                     case "entriesOf" -> CompletableFuture.completedFuture(List.of());
                     case "list" ->
                         CompletableFuture.completedFuture(new Trash.Contents(List.of(), List.of()));

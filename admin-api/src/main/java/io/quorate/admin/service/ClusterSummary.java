@@ -19,6 +19,8 @@ import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueMove;
 import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.api.cluster.Release;
+import io.quorate.raftqueue.api.trash.UnaskedRemoval;
+import io.quorate.raftqueue.system.PlainText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -29,6 +31,8 @@ import java.util.stream.Collectors;
 
 /** Sums up the state of all nodes and Raft groups. */
 public final class ClusterSummary {
+
+  private static final int MAX_REMOVALS = 5;
 
   private final Broker broker;
   private final ClusterStatus status;
@@ -74,6 +78,8 @@ public final class ClusterSummary {
         named.add(new Problem(problem.kind(), problem.node(), null, text, problem.isFailure()));
       } else if (problem.kind() == Kind.DISK_FILLING) {
         named.add(withQueueNames(problem, disks));
+      } else if (problem.kind() == Kind.MESSAGES_IN_TRASH) {
+        named.addAll(withQueueNames(problem));
       } else if (problem.kind() != Kind.NO_LEADER) { // the replicas tell more, see addHealth
         named.add(problem);
       }
@@ -168,6 +174,20 @@ public final class ClusterSummary {
             .map(DiskForecast::describeQueues)
             .collect(Collectors.joining());
     return Problem.notice(warning.kind(), warning.node(), null, warning.text() + names);
+  }
+
+  /** The problem with the sum stays only if some queues have no sentence of their own. */
+  private List<Problem> withQueueNames(Problem sum) {
+    List<UnaskedRemoval> all = broker.trash().unasked();
+    List<Problem> named = new ArrayList<>();
+    for (UnaskedRemoval one : all.subList(0, Math.min(all.size(), MAX_REMOVALS))) {
+      String place = "queue '%s' in vhost '%s'".formatted(one.queue(), one.vhost());
+      named.add(Problem.notice(sum.kind(), null, null, PlainText.printable(one.describe(place))));
+    }
+    if (all.size() > MAX_REMOVALS) {
+      named.add(sum);
+    }
+    return named;
   }
 
   private static Disk toMessage(DiskForecast forecast) {

@@ -76,7 +76,7 @@ public record Services(
         new ClusterSummary(broker, status),
         new Maintenance(groups, broker, status),
         new QueueStatsCollector(groups, broker, executor),
-        new QueueProblems(broker.catalog()),
+        new QueueProblems(broker.catalog(), broker.trash()),
         reports,
         new Clients(broker, reports, executor),
         new Accounts(broker, definitions.changes()),

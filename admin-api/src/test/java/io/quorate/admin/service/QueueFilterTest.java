@@ -10,6 +10,7 @@ import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.problems.QueueProblems;
 import io.quorate.raftqueue.api.stats.QueueStats;
+import io.quorate.raftqueue.api.trash.Trash;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,13 @@ class QueueFilterTest {
                   Map.of("settings", QueueSettings.NONE, "queues", List.of())
                       .get(method.getName()));
 
+  private static final Trash EMPTY_TRASH =
+      (Trash)
+          Proxy.newProxyInstance(
+              Trash.class.getClassLoader(),
+              new Class<?>[] {Trash.class},
+              (proxy, method, arguments) -> List.of());
+
   private static final QueueDefinition QUEUE =
       new QueueDefinition(
           new QueueRef(1, 0),
@@ -45,7 +53,7 @@ class QueueFilterTest {
       new QueueStats(1000, 5, 0, 0, 0, 0, 0, QueueStats.Dropped.NONE);
 
   private static QueueFilter parse(String filter) {
-    return QueueFilter.parse(filter, CATALOG, new QueueProblems(CATALOG));
+    return QueueFilter.parse(filter, CATALOG, new QueueProblems(CATALOG, EMPTY_TRASH));
   }
 
   private static boolean matches(String filter, @Nullable QueueStats stats) {

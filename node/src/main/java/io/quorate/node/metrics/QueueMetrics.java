@@ -209,7 +209,7 @@ public final class QueueMetrics implements AutoCloseable {
 
   /** These have places of their own too, because a queue that drops its messages is short. */
   private Map<QueueDefinition, List<QueueProblem>> findTroubled() {
-    QueueProblems rules = new QueueProblems(broker.catalog());
+    QueueProblems rules = new QueueProblems(broker.catalog(), broker.trash());
     return results.entrySet().stream()
         .sorted(LONGEST_FIRST)
         .map(entry -> Map.entry(entry.getKey(), rules.of(entry.getKey(), entry.getValue(), "")))

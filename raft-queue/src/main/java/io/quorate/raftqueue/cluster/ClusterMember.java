@@ -163,6 +163,7 @@ public final class ClusterMember implements AutoCloseable {
     readiness = new Readiness(self, peers, catalog.levelGate(), shards.clients());
     health = HealthParts.create(self, peers, shards, raft, readiness, this::broker);
     trash = createTrash(deadLetters);
+    self.problems().add(trash.problems());
     diskSampler = createDiskSampler(usableBytes);
     broker = createBroker(catalog, logins);
     status = createStatus(catalog);
@@ -187,6 +188,7 @@ public final class ClusterMember implements AutoCloseable {
             shards.replicas(),
             shards.streams(),
             peers.links().ledGroups(),
+            shard -> peers.standings().hasData(self.id(), shard),
             self.clock(),
             deadLetters,
             self.background()),

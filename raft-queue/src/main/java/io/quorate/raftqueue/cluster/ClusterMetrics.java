@@ -4,6 +4,8 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.quorate.raftqueue.api.memory.MemoryPool;
+import io.quorate.raftqueue.api.trash.TrashEntry;
+import io.quorate.raftqueue.api.trash.UnaskedRemoval;
 import io.quorate.raftqueue.cluster.peer.NodeLinks;
 import io.quorate.raftqueue.cluster.replica.ShardReplicas;
 import io.quorate.raftqueue.cluster.stream.StreamReplicas;
@@ -81,6 +83,21 @@ final class ClusterMetrics {
         "Messages that this node has removed from the trash to make room",
         trash,
         ClusterTrash::yieldedMessages);
+    for (TrashEntry.Cause cause : TrashEntry.Cause.values()) {
+      if (UnaskedRemoval.isCause(cause)) {
+        Gauge.builder("quorate.trash.unasked.messages", trash, all -> countUnasked(all, cause))
+            .tag("cause", cause.label())
+            .description("Messages that the broker has put into the trash of the cluster")
+            .register(registry);
+      }
+    }
+  }
+
+  private static long countUnasked(ClusterTrash trash, TrashEntry.Cause cause) {
+    return trash.unasked().stream()
+        .filter(one -> one.cause() == cause)
+        .mapToLong(UnaskedRemoval::messages)
+        .sum();
   }
 
   private void registerMemory(String direction, MemoryPool pool) {

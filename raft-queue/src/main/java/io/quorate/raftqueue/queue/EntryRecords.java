@@ -15,6 +15,7 @@ import io.quorate.raftqueue.api.records.RecordSink;
 import io.quorate.raftqueue.queue.Ledger.Item;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.stream.StreamState;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.NavigableSet;
@@ -31,12 +32,14 @@ public final class EntryRecords {
   private static final int BITS_WITHIN_ENTRY = 24;
 
   private RecordSink sink = RecordSink.OFF;
+  private int shard;
   private long timeMs;
   private long order;
 
   /** Call it before an entry is applied. */
-  public void begin(RecordSink target, long index, long entryTimeMs) {
+  public void begin(RecordSink target, int ownShard, long index, long entryTimeMs) {
     sink = target;
+    shard = ownShard;
     timeMs = entryTimeMs;
     order = index << BITS_WITHIN_ENTRY;
   }
@@ -116,7 +119,8 @@ public final class EntryRecords {
    */
   void onTrashed(long mark, long queueId, long position, TrashRecord entry) {
     if (sink.isOn() && (mark != 0 || position != 0)) {
-      List<String> texts = textsOf(entry.getLabel().getDisposal());
+      List<String> texts = new ArrayList<>(textsOf(entry.getLabel().getDisposal()));
+      texts.add(Integer.toString(shard));
       long place = position == 0 ? NO_POSITION : position;
       add(RecordKind.TRASHED, mark, queueId, place, entry.getNumber(), texts);
     }

@@ -502,7 +502,7 @@ public final class ShardReplica implements ReplicatedState {
     try {
       digest = digest.beforeApply(index, appliedIndex, state);
       orders.beforeApply(index, state);
-      state.records().begin(services.records(), index, batch.getTimeMs());
+      state.records().begin(services.records(), shard, index, batch.getTimeMs());
       LeadingReplica leader = leadership.leader();
       if (leader != null) {
         leader.apply(batch, proposer);

@@ -33,7 +33,7 @@ class EntryRecordsPropertyTest {
     Map<Place, Boolean> believed = new HashMap<>();
     long index = 0;
     for (Batch batch : BatchMaker.batches(steps)) {
-      state.records().begin(record -> follow(record, believed), ++index, batch.getTimeMs());
+      state.records().begin(record -> follow(record, believed), 0, ++index, batch.getTimeMs());
       state.apply(asLeadersWriteIt(batch), ApplyListener.NONE);
 
       believed.keySet().forEach(place -> assertThat(has(state, place)).as("%s", place).isTrue());

@@ -75,7 +75,7 @@ class HistoryLetterPropertyTest {
       ShardState state, int level, Operation.Builder operation, List<RecordKind> records) {
     Batch.Builder batch = Batch.newBuilder().setLevel(level);
     batch.addRunsBuilder().addOperations(operation);
-    state.records().begin(record -> records.add(record.kind()), 1, 0);
+    state.records().begin(record -> records.add(record.kind()), 0, 1, 0);
     state.apply(batch.build(), ApplyListener.NONE);
   }
 }

@@ -3,14 +3,18 @@ package io.quorate.admin.service.stories;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.stories.Plot.Chapter;
 import io.quorate.admin.service.stories.Story.StoryStep;
+import io.quorate.raftqueue.api.catalog.DropLimits;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.records.MessageRecord;
 import io.quorate.raftqueue.api.records.RecordKind;
 import io.quorate.raftqueue.api.records.RecordKind.Shape;
 import io.quorate.raftqueue.api.stats.Client;
+import io.quorate.raftqueue.api.trash.Advice;
+import io.quorate.raftqueue.api.trash.TrashEntry;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +34,7 @@ record Narrator(
     List<StoryStep> steps = new ArrayList<>();
     List<String> notes = new ArrayList<>(missingFrom(plot));
     for (Chapter chapter : visible) {
-      chapter.records().forEach(record -> steps.add(step(record)));
+      chapter.records().forEach(record -> steps.add(step(record, chapter.has(Shape.TRASH))));
       String queue = nameOf(chapter.first().queueId());
       if (lacksDelivery(chapter)) {
         notes.add(
@@ -96,7 +100,10 @@ record Narrator(
                         || kind == RecordKind.REJECTED);
   }
 
-  private StoryStep step(MessageRecord record) {
+  /**
+   * @param isKept whether the stay of this record ends in the trash
+   */
+  private StoryStep step(MessageRecord record, boolean isKept) {
     Client client = record.client();
     Client shown = client != null && Right.seesClient(user, client) ? client : null;
     boolean isOfQueue = record.kind().shape() != Shape.PUBLICATION;
@@ -109,7 +116,7 @@ record Narrator(
         queue == null ? null : queue.name(),
         shown == null ? null : shown.user(),
         shown == null || shown.connection().isEmpty() ? null : shown.connection(),
-        textOf(record, describe(record, shown)));
+        textOf(record, describe(record, shown), isKept));
   }
 
   private String describe(MessageRecord record, @Nullable Client shown) {
@@ -127,9 +134,11 @@ record Narrator(
     return queue == null ? "the deleted queue " + queueId : "queue '" + queue.name() + "'";
   }
 
-  private String textOf(MessageRecord record, String client) {
+  private String textOf(MessageRecord record, String client, boolean isKept) {
     String queue = nameOf(record.queueId());
-    String then = record.amount() == 1 ? ", and became a dead letter" : ", and was dropped";
+    String then =
+        record.amount() == 1 ? ", and became a dead letter" : isKept ? "" : ", and was dropped";
+    String removed = (isKept ? "removed from " : "dropped by ") + queue;
     return switch (record.kind()) {
       case PUBLISHED -> "published by " + client + route(record);
       case FORWARDED -> "published again by " + client + route(record);
@@ -163,13 +172,13 @@ record Narrator(
       case DELETED -> "deleted from " + queue + " by an operator";
       case MOVED -> "moved out of " + queue + " by an operator";
       case DEAD_LETTERED -> "left " + queue + " for its dead-letter exchange";
-      case DEAD_LETTER_CYCLE -> "dropped by " + queue + ": its dead letters go round in a cycle";
+      case DEAD_LETTER_CYCLE -> removed + ": its dead letters go round in a cycle";
       case DEAD_LETTER_UNROUTABLE ->
-          "dropped by " + queue + ": its dead-letter exchange has no queue for the message";
+          removed + ": its dead-letter exchange has no queue for the message";
       case DEAD_LETTER_REFUSED ->
-          "dropped by " + queue + ": a queue of its dead-letter exchange has refused the message";
+          removed + ": a queue of its dead-letter exchange has refused the message";
       case PURGED, QUEUE_DELETED -> removal(record, queue);
-      case TRASHED -> "kept in the trash, see 'quorate trash list'";
+      case TRASHED -> trashed(record);
       case RETENTION -> "removed from " + queue + " by its retention, or by a trim";
       case OMITTED, QUEUE_GONE -> "further steps are left out here, because there are too many";
     };
@@ -194,6 +203,28 @@ record Narrator(
         : ", delayed until " + Instant.ofEpochMilli(arrival.amount());
   }
 
+  private static String trashed(MessageRecord record) {
+    List<String> texts = record.texts();
+    TrashEntry.Id entry =
+        new TrashEntry.Id(Integer.parseInt(texts.get(texts.size() - 1)), record.amount());
+    Advice advice =
+        Advice.of(TrashEntry.Cause.valueOf(texts.get(0).toUpperCase(Locale.ROOT)), DropLimits.NONE);
+    return "put into entry %s of the trash%s (%s), because %s. %s \"quorate trash restore --id %s\""
+        .formatted(
+            entry,
+            texts.size() > 2 ? byUser(record) : "",
+            texts.get(0),
+            advice.reason(),
+            advice.remedy().isEmpty()
+                ? "To restore the entry, run"
+                : advice.remedy() + ", and then run",
+            entry);
+  }
+
+  private static String byUser(MessageRecord record) {
+    return record.text(1).isEmpty() ? " by the operator" : " by user '" + record.text(1) + "'";
+  }
+
   private static String removal(MessageRecord record, String queue) {
     String what =
         switch (record.text(0)) {
@@ -204,9 +235,8 @@ record Narrator(
           case "vhost_deleted" -> "deleted with %s and its virtual host";
           default -> "deleted with %s";
         };
-    String by = record.text(1).isEmpty() ? " by the operator" : " by user '" + record.text(1) + "'";
     return what.replace("%s", queue)
-        + (record.texts().size() > 1 ? by : "")
+        + (record.texts().size() > 1 ? byUser(record) : "")
         + (record.texts().isEmpty()
             ? "; 'quorate audit' says why"
             : "; it went to the trash, see 'quorate trash list'");

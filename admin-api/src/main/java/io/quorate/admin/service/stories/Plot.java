@@ -91,6 +91,9 @@ record Plot(List<Chapter> chapters) {
       Shape shape = record.kind().shape();
       if (shape == Shape.DELIVERY || shape == Shape.RETURN || shape == Shape.GAP) {
         rounds.add(record);
+      } else if (shape == Shape.TRASH) {
+        ends.add(record);
+        isOpen = false;
       } else if (isOpen && !(isLetter && record.kind() == RecordKind.PURGED)) {
         ends.add(record);
         isLetter = shape == Shape.REMOVAL && record.amount() == 1;

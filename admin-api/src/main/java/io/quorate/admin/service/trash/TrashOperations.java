@@ -17,6 +17,7 @@ import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.rights.AnswerPendingException;
+import io.quorate.raftqueue.api.trash.Advice;
 import io.quorate.raftqueue.api.trash.Trash;
 import io.quorate.raftqueue.api.trash.TrashEntry;
 import java.util.ArrayList;
@@ -44,8 +45,11 @@ public record TrashOperations(Services services, UserDefinition user) {
       String queue,
       String type,
       String cause,
+      String reason,
+      String remedy,
       @Nullable String user,
       long timeMs,
+      long lastMs,
       long expiresMs,
       long messages,
       long restored,
@@ -64,15 +68,19 @@ public record TrashOperations(Services services, UserDefinition user) {
 
   private TrashEntryView view(TrashEntry entry) {
     QueueDefinition queue = entry.queue().definition();
+    Advice advice = Advice.of(entry.cause(), entry.newLimits());
     return new TrashEntryView(
         entry.id().toString(),
         entry.vhost(),
         isOfDeletedVhost(entry),
         entry.name(),
         queue.type(),
-        entry.cause().name().toLowerCase(Locale.ROOT),
+        entry.cause().label(),
+        advice.reason(),
+        advice.remedy(),
         entry.user(),
         entry.timeMs(),
+        entry.lastMs(),
         entry.expiresMs(),
         entry.messages(),
         entry.restored(),

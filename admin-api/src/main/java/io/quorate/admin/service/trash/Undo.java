@@ -65,7 +65,11 @@ public final class Undo {
         .thenApply(
             entries ->
                 entries.stream()
-                    .filter(entry -> (entry.cause() == TrashEntry.Cause.PURGED) == isPurge)
+                    .filter(
+                        entry ->
+                            isPurge
+                                ? entry.cause() == TrashEntry.Cause.PURGED
+                                : entry.cause().isDeletion())
                     .findFirst()
                     .map(entry -> of(trash, entry))
                     .orElse(NEEDLESS));

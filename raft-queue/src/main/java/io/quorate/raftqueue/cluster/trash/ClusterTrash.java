@@ -12,6 +12,7 @@ import io.quorate.log.v1.TrashRestore;
 import io.quorate.log.v1.TrashSummary;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.SavedPart;
+import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.SavedQueue;
 import io.quorate.raftqueue.api.cluster.Release;
@@ -19,6 +20,7 @@ import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.trash.Trash;
 import io.quorate.raftqueue.api.trash.TrashEntry;
+import io.quorate.raftqueue.api.trash.UnaskedRemoval;
 import io.quorate.raftqueue.catalog.TrashLabels;
 import io.quorate.raftqueue.client.ShardClient;
 import java.nio.charset.StandardCharsets;
@@ -54,6 +56,7 @@ public final class ClusterTrash implements Trash, AutoCloseable {
   private final TrashKeeper keeper;
   private final Restorer restorer;
   private final TombstoneSweeper sweeper;
+  private final UnaskedRemovals unasked;
 
   public ClusterTrash(NodeParts node, Map<Integer, ShardClient> clients, TrashRoom room) {
     this.node = node;
@@ -63,6 +66,7 @@ public final class ClusterTrash implements Trash, AutoCloseable {
     this.keeper = new TrashKeeper(node, client, room);
     this.restorer = new Restorer(node, client);
     this.sweeper = new TombstoneSweeper(node);
+    this.unasked = new UnaskedRemovals(node, client);
     if (node.retentionMs() > 0) {
       labels.enable(node.clock()::millis);
     }
@@ -75,6 +79,11 @@ public final class ClusterTrash implements Trash, AutoCloseable {
     rooms.put(node.config().nodeId(), own);
     restorer.tick();
     sweeper.tick();
+    unasked.tick();
+  }
+
+  public Problem.Source problems() {
+    return unasked;
   }
 
   public void report(Ping.Builder ping) {
@@ -201,6 +210,16 @@ public final class ClusterTrash implements Trash, AutoCloseable {
               return Part.join(
                   Stream.concat(Stream.of(known), others).toList(), node.retentionMs());
             });
+  }
+
+  @Override
+  public List<UnaskedRemoval> unasked() {
+    return unasked.all();
+  }
+
+  @Override
+  public List<UnaskedRemoval> unaskedOf(QueueDefinition queue) {
+    return unasked.of(queue.vhost(), queue.name());
   }
 
   @Override

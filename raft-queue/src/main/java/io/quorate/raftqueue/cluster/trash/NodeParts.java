@@ -11,6 +11,7 @@ import io.quorate.raftqueue.cluster.stream.StreamReplicas;
 import io.quorate.raftqueue.limits.LimitSettings;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
 /**
@@ -18,6 +19,7 @@ import java.util.function.Supplier;
  *
  * @param broker is made after the trash
  * @param ledGroups a view of the groups that this node leads
+ * @param isCaughtUp whether this node has a replica of a shard that is up to date
  */
 public record NodeParts(
     ClusterConfig config,
@@ -26,6 +28,7 @@ public record NodeParts(
     ShardReplicas replicas,
     StreamReplicas streams,
     Set<Integer> ledGroups,
+    IntPredicate isCaughtUp,
     ClusterClock clock,
     DeadLetterFormat format,
     Executor background) {

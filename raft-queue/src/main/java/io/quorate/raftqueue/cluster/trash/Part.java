@@ -4,6 +4,7 @@ import io.quorate.log.v1.Disposal;
 import io.quorate.log.v1.TrashLabel;
 import io.quorate.log.v1.TrashRecord;
 import io.quorate.log.v1.TrashSummary;
+import io.quorate.raftqueue.api.catalog.DropLimits;
 import io.quorate.raftqueue.api.trash.TrashEntry;
 import io.quorate.raftqueue.catalog.TrashLabels;
 import io.quorate.raftqueue.operation.LimitCodec;
@@ -28,6 +29,10 @@ record Part(int shard, TrashSummary summary) {
 
   TrashEntry.Cause cause() {
     return TrashEntry.Cause.valueOf(label().getDisposal().getCause().name());
+  }
+
+  DropLimits newLimits() {
+    return LimitCodec.decode(label().getNewLimits());
   }
 
   /** When it has taken its latest message. Its time in the trash counts from then. */
@@ -79,7 +84,7 @@ record Part(int shard, TrashSummary summary) {
         label.getVhostId(),
         parts.get(0).cause(),
         disposal.hasUser() ? disposal.getUser() : null,
-        LimitCodec.decode(label.getNewLimits()),
+        parts.get(0).newLimits(),
         label.getTimeMs(),
         last.lastMs(),
         last.lastMs() + retentionMs,

@@ -39,6 +39,8 @@ final class TrashQueries {
   private static boolean matches(TrashQuery query, TrashLabel label) {
     StoredQueue queue = label.hasSource() ? label.getSource() : label.getQueue();
     return (!query.hasVhost() || query.getVhost().equals(queue.getVhost()))
-        && (!query.hasQueueName() || query.getQueueName().equals(queue.getName()));
+        && (!query.hasQueueName() || query.getQueueName().equals(queue.getName()))
+        && (query.getCausesCount() == 0
+            || query.getCausesList().contains(label.getDisposal().getCause()));
   }
 }

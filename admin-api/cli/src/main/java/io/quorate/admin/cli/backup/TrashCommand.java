@@ -24,7 +24,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code quorate trash …} */
-@Command(name = "trash", description = "The trash: undo a purge or a deletion.")
+@Command(
+    name = "trash",
+    description = "The trash: undo a purge or a deletion, or return what the broker has removed.")
 public final class TrashCommand extends CommandGroup {
 
   static final String TO =
@@ -65,7 +67,7 @@ public final class TrashCommand extends CommandGroup {
 
   @Command(
       name = "list",
-      description = "List what purges and deletions have removed, the latest first.")
+      description = "List what purges, deletions and the broker have removed, the latest first.")
   void list(
       @Parameters(
               arity = "0..1",
@@ -78,7 +80,7 @@ public final class TrashCommand extends CommandGroup {
         root.call(
             TrashServiceGrpc.getListTrashMethod(),
             ListTrashRequest.newBuilder().setVhost(vhost.name).setQueue(queue).build());
-    root.printList(reply, TrashText.table(reply.getEntriesList()), false);
+    root.print(reply, out -> TrashText.printList(reply.getEntriesList(), out));
     if (reply.getSilentShardsCount() > 0) {
       root.printNote(silence(reply));
     }

@@ -58,7 +58,29 @@ public final class TrashText {
             PlainText.shellOperand(any.getQueue()));
   }
 
-  static Table<TrashEntry> table(List<TrashEntry> entries) {
+  /** Below the table, each cause that does not explain itself has a line. */
+  static void printList(List<TrashEntry> entries, PrintWriter out) {
+    table(entries).print(out);
+    List<String> causes =
+        entries.stream()
+            .filter(entry -> !entry.getReason().isEmpty())
+            .map(entry -> PlainText.printable(entry.getCause() + ": " + entry.getReason()))
+            .distinct()
+            .toList();
+    if (!causes.isEmpty()) {
+      out.println();
+      causes.forEach(out::println);
+    }
+  }
+
+  /** An entry that has grown has the times of its first and its latest message. */
+  private static String time(TrashEntry entry) {
+    String first = Durations.moment(entry.getTimeMs());
+    String last = Durations.moment(Math.max(entry.getTimeMs(), entry.getLastMs()));
+    return first.equals(last) ? first : first + " to " + last;
+  }
+
+  private static Table<TrashEntry> table(List<TrashEntry> entries) {
     return new Table<>(entries)
         .left("ID", TrashEntry::getId)
         .left("VHOST", TrashText::vhost)
@@ -66,7 +88,7 @@ public final class TrashText {
         .right("MESSAGES", TrashEntry::getMessages)
         .left("CAUSE", TrashEntry::getCause)
         .left("BY", TrashText::user)
-        .left("TIME", entry -> Durations.moment(entry.getTimeMs()))
+        .left("TIME", TrashText::time)
         .left("STATE", TrashText::state);
   }
 
@@ -76,10 +98,16 @@ public final class TrashText {
     line.accept("Entry", entry.getId());
     line.accept("Queue", entry.getQueue() + " (" + entry.getType() + ")");
     line.accept("Vhost", vhost(entry));
-    line.accept(
-        "Cause",
-        "%s by %s at %s"
-            .formatted(entry.getCause(), user(entry), Durations.moment(entry.getTimeMs())));
+    line.accept("Cause", "%s by %s at %s".formatted(entry.getCause(), user(entry), time(entry)));
+    if (!entry.getReason().isEmpty()) {
+      line.accept("Reason", entry.getReason());
+    }
+    if (!entry.getRemedy().isEmpty() && entry.getRemaining() > 0) {
+      line.accept(
+          "Remedy",
+          "%s, and then run \"quorate trash restore --id %s\""
+              .formatted(entry.getRemedy(), entry.getId()));
+    }
     line.accept("Expires", Durations.moment(entry.getExpiresMs()));
     line.accept("State", state(entry));
     line.accept(

@@ -26,6 +26,7 @@ public record QueueProblem(Kind kind, String text) {
     HELD_BACK(Severity.WARNING),
     OLD_MESSAGES(Severity.WARNING),
     DEAD_LETTERS_WAIT(Severity.WARNING),
+    IN_TRASH(Severity.WARNING),
     DROPPING(Severity.WARNING),
     REFUSING(Severity.WARNING);
 

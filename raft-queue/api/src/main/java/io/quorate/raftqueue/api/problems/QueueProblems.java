@@ -5,11 +5,13 @@ import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.stats.QueueStats;
+import io.quorate.raftqueue.api.trash.Trash;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,14 +22,16 @@ public final class QueueProblems {
   private static final long KEEP_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final Catalog catalog;
+  private final Trash trash;
 
   /** The names of the queues that get dead letters, by virtual host. Guarded by this. */
   private final Map<String, Set<String>> deadLetterQueues = new HashMap<>();
 
   private long readNanos = System.nanoTime();
 
-  public QueueProblems(Catalog catalog) {
+  public QueueProblems(Catalog catalog, Trash trash) {
     this.catalog = catalog;
+    this.trash = trash;
   }
 
   /**
@@ -37,6 +41,16 @@ public final class QueueProblems {
    * @param whyNoStats the reason for that
    */
   public List<QueueProblem> of(
+      QueueDefinition queue, @Nullable QueueStats stats, String whyNoStats) {
+    Stream<QueueProblem> inTrash =
+        trash.unaskedOf(queue).stream()
+            .map(
+                one ->
+                    new QueueProblem(QueueProblem.Kind.IN_TRASH, one.describe("the queue") + "."));
+    return Stream.concat(ofLeader(queue, stats, whyNoStats).stream(), inTrash).toList();
+  }
+
+  private List<QueueProblem> ofLeader(
       QueueDefinition queue, @Nullable QueueStats stats, String whyNoStats) {
     if (stats == null) {
       String text = "It cannot be used: " + whyNoStats + ".";
@@ -48,7 +62,8 @@ public final class QueueProblems {
             stats,
             catalog.settings(queue),
             () -> intendedSettings(catalog, queue),
-            () -> getsDeadLetters(queue))
+            () -> getsDeadLetters(queue),
+            () -> trash.whyNotKept(queue) == null)
         .problems();
   }
 

@@ -26,12 +26,14 @@ import org.jspecify.annotations.Nullable;
  * @param intended the settings without the operator policy, whose limits are no part of the
  *     application's design
  * @param getsDeadLetters whether another queue sends its dead letters to this one
+ * @param hasTrash whether the trash takes what the broker removes from it unasked
  */
 record QueueRules(
     QueueStats stats,
     QueueSettings settings,
     Supplier<QueueSettings> intended,
-    BooleanSupplier getsDeadLetters) {
+    BooleanSupplier getsDeadLetters,
+    BooleanSupplier hasTrash) {
 
   /** RabbitMQ's default timeout, so the jobs of programs that set no timeout are shorter. */
   private static final long LONG_JOB_MS = TimeUnit.MINUTES.toMillis(30);
@@ -199,7 +201,7 @@ record QueueRules(
   private void addLosses(List<QueueProblem> problems) {
     QueueStats.Dropped.Rates drops = stats.dropped().perSecond();
     boolean isForGood = settings.deadLetterExchange() == null;
-    if (drops.overDeliveryLimit() > 0 && isForGood) {
+    if (drops.overDeliveryLimit() > 0 && isForGood && !hasTrash.getAsBoolean()) {
       problems.add(
           problem(
               Kind.DROPPING,

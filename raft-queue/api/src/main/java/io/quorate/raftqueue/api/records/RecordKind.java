@@ -103,8 +103,8 @@ public enum RecordKind {
     /** The mark or the place. The amount is the number of records. */
     GAP,
     /**
-     * The place, or the mark and the queue. The amount is the number of the entry in the shard that
-     * has made the record, and the texts are those of a {@link #RANGE}.
+     * The place, or the mark and the queue. The amount is the number of the entry. The texts are
+     * those of a {@link #RANGE}, and last the shard of the entry.
      */
     TRASH
   }

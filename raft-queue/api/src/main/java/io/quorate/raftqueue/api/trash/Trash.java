@@ -70,6 +70,15 @@ public interface Trash {
   /** An entry with its bindings. Fails with NOT_FOUND. */
   CompletableFuture<TrashEntry> get(TrashEntry.Id id);
 
+  /**
+   * What the broker has put into the trash of any shard, the most messages first. It does not wait,
+   * and can be a few seconds old.
+   */
+  List<UnaskedRemoval> unasked();
+
+  /** As {@link #unasked}, for the name of one queue. */
+  List<UnaskedRemoval> unaskedOf(QueueDefinition queue);
+
   /** Why a purge or a deletion of this queue makes no entry; null if it makes one. */
   @Nullable String whyNotKept(QueueDefinition queue);
 

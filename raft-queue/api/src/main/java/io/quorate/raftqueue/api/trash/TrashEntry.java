@@ -4,6 +4,7 @@ import io.quorate.raftqueue.api.catalog.DropLimits;
 import io.quorate.raftqueue.api.catalog.SavedQueue;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -98,6 +99,11 @@ public record TrashEntry(
     /** Whether the broker has removed single messages without being asked. */
     public boolean isByBroker() {
       return compareTo(MESSAGES_DELETED) > 0;
+    }
+
+    /** Its name in the admin APIs, the records and the metrics. */
+    public String label() {
+      return name().toLowerCase(Locale.ROOT);
     }
 
     /** Whether the queue was deleted. */

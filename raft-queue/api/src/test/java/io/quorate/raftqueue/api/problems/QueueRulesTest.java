@@ -27,6 +27,7 @@ class QueueRulesTest {
     Map<String, Object> arguments = Map.of();
     Map<String, Object> operator = Map.of();
     boolean getsDeadLetters;
+    boolean hasTrash;
     long ready;
     long unacked;
     long letters;
@@ -99,7 +100,8 @@ class QueueRulesTest {
               stats,
               QueueSettings.of(arguments, Map.of(), operator),
               () -> QueueSettings.of(arguments, Map.of(), Map.of()),
-              () -> getsDeadLetters)
+              () -> getsDeadLetters,
+              () -> hasTrash)
           .problems();
     }
 
@@ -295,6 +297,9 @@ class QueueRulesTest {
         .isEqualTo("The queue is full: 16/s are dropped, the oldest first.");
     assertThat(dropping(new Dropped.Rates(0, 0, 2, 0, 0)).text())
         .startsWith("Consumers fail: 2.0/s reach the delivery limit");
+    assertThat(dropping(new Dropped.Rates(0, 0, 2, 0, 0)).with(q -> q.hasTrash = true).text())
+        .as("the trash tells of its messages itself")
+        .isEmpty();
   }
 
   @Test
