@@ -21,6 +21,8 @@ interface Shovel {
   dest_queue?: string
   dest_exchange?: string
   forwarded?: number
+  unroutable?: number
+  no_route?: string
 }
 
 interface Link {
@@ -119,10 +121,11 @@ function Shovels({ mayEdit }: { mayEdit: boolean }) {
         keyOf={(one) => one.vhost + '\n' + one.name}
         empty="None. A shovel takes messages from one queue or exchange to another, also in another broker."
         columns={[
-          { name: 'Name', cell: (one) => <Name name={nameOf(one)} reason={one.reason} /> },
+          { name: 'Name', cell: (one) => <Name name={nameOf(one)} reason={one.reason ?? (one.no_route && `No queue takes messages for ${one.no_route}.`)} /> },
           { name: 'From', wide: true, cell: (one) => <End name={one.src_queue ?? one.src_exchange ?? one.src_address} uri={one.src_uri} /> },
           { name: 'To', wide: true, cell: (one) => <End name={one.dest_queue ?? one.dest_exchange ?? one.dest_address} uri={one.dest_uri} /> },
           { name: 'Forwarded', number: true, wide: true, cell: (one) => count(one.forwarded ?? 0) },
+          { name: 'Unroutable', number: true, wide: true, cell: (one) => count(one.unroutable ?? 0) },
           { name: 'State', cell: (one) => <State state={one.blocked_status ?? one.state} /> },
           ...(mayEdit ? [{ name: '', cell: actions }] : []),
         ]}

@@ -1,5 +1,6 @@
 package io.quorate.bridge;
 
+import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import java.time.Duration;
@@ -57,8 +58,17 @@ public interface Destination {
   interface Listener {
     void onOpen();
 
-    /** The destination has the message for good. Only this answer acks the source. */
+    /** The destination has the message for good. */
     void onTaken(Parcel parcel);
+
+    /**
+     * The exchange has no queue for the message.
+     *
+     * @param route names the exchange and the routing key, or the address
+     */
+    default void onUnroutable(Parcel parcel, String route) {
+      onLost("no queue takes messages for " + route);
+    }
 
     /**
      * Names the way of an offered message before it is sent. After true, the offer counts as
@@ -143,6 +153,11 @@ public interface Destination {
   /** Why it accepts no offer for a longer time; null if it does. */
   default @Nullable String blockedReason() {
     return null;
+  }
+
+  /** Whether it knows, without sending the message, that a queue would get it now. */
+  default boolean hasQueueFor(Message message) {
+    return false;
   }
 
   /** Returns false if it cannot accept a message now. The answer may come before it returns. */

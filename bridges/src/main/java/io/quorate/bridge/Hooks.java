@@ -59,10 +59,15 @@ public interface Hooks {
   /**
    * Called once for each delivery, to change its message. An exception makes it invalid.
    *
-   * @return false to ack it without forwarding it
+   * @return false if it has made too many hops, and is acked without being forwarded
    */
   default boolean rewrite(Parcel parcel) {
     return true;
+  }
+
+  /** Whether the source has the messages for their own sake, and not as copies for a binding. */
+  default boolean keepsUnroutable() {
+    return false;
   }
 
   /** Whether the messages of the source wait for this bridge, so that it must not expire. */

@@ -130,7 +130,7 @@ public final class Parcel {
   }
 
   /** The properties can be a part of the array that has the body. */
-  private static Message withoutBody(Message message) {
+  static Message withoutBody(Message message) {
     ByteString properties = ByteString.copyFrom(message.getProperties().asReadOnlyByteBuffer());
     return message.toBuilder().clearBody().setProperties(properties).build();
   }

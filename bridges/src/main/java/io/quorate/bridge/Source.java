@@ -104,8 +104,17 @@ public interface Source {
 
   void ack(List<Parcel> parcels);
 
-  /** The queue drops the message, or makes it a dead letter. */
+  /**
+   * The queue makes the message a dead letter. Without a dead-letter exchange, a local queue puts
+   * it into the trash, and another broker follows its own rules.
+   */
   void reject(Parcel parcel);
+
+  /**
+   * Moves messages into the trash of this cluster, unless a stream keeps them anyway. Completes on
+   * the loop. After a failure they are still delivered to the bridge.
+   */
+  CompletableFuture<?> trash(List<Parcel> parcels);
 
   /**
    * Leaves a message in the queue, and goes on with the others.

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param queueArguments of the durable queue that is declared if there is none; null to wait for it
  * @param purpose decides the rules in this cluster
  * @param isMandatory whether a message that no queue takes makes the bridge fail; otherwise it is
- *     dropped
+ *     {@linkplain Destination.Listener#onUnroutable unroutable}
  */
 public record To(
     List<BridgeUri> uris,
@@ -60,6 +60,12 @@ public record To(
     return List.of(
         Objects.requireNonNullElse(exchange, message.getExchange()),
         Objects.requireNonNullElse(routingKey, message.getRoutingKey()));
+  }
+
+  /** Names the route of a message for the status. */
+  public String describeRoute(Message message) {
+    List<String> route = routeOf(message);
+    return "the exchange '%s' with the routing key '%s'".formatted(route.get(0), route.get(1));
   }
 
   /** Whether a missing exchange concerns only some messages. */

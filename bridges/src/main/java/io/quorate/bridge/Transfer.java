@@ -2,6 +2,7 @@ package io.quorate.bridge;
 
 import io.quorate.bridge.BridgeSpec.Options;
 import io.quorate.frontend.core.consuming.StreamOptions;
+import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.admin.Bridges.State;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -47,6 +48,13 @@ public final class Transfer implements Work {
    */
   public record Ends(Supplier<Source> sources, Supplier<Destination> destinations, int addresses) {}
 
+  /**
+   * The latest message for which the destination had no queue.
+   *
+   * @param message without its body
+   */
+  private record NoRoute(Message message, Destination.@Nullable Way way, String text) {}
+
   private final Options options;
   private final Hooks hooks;
   private final Ends ends;
@@ -62,13 +70,17 @@ public final class Transfer implements Work {
   private @Nullable Output output;
   private CompletableFuture<Void> sourceClosed = CompletableFuture.completedFuture(null);
 
-  /** A delivery is in one of these five until it is acked, rejected or left at the source. */
+  /** A delivery is in one of these seven until it is acked, rejected or left at the source. */
   private final PriorityQueue<Parcel> waiting = new PriorityQueue<>(Parcel.ORDER);
 
   private final Set<Parcel> sent = new HashSet<>();
   private final RefusedWays refused = new RefusedWays();
   private final Queue<Renewal> renewals = new ArrayDeque<>();
   private List<Parcel> taken = new ArrayList<>();
+  private List<Parcel> forTrash = new ArrayList<>();
+
+  /** One batch at a time goes to the trash, which keeps the order. */
+  private List<Parcel> trashing = List.of();
 
   /**
    * Of sent messages. It is 1 after a failure and grows with each answer, so that a message that
@@ -90,6 +102,8 @@ public final class Transfer implements Work {
 
   private long deliveries;
   long forwarded;
+  private long unroutable;
+  private @Nullable NoRoute noRoute;
   long remaining;
   private boolean isRecounting;
   private boolean isLeaving;
@@ -168,6 +182,7 @@ public final class Transfer implements Work {
     renew();
     memory.tick(!isOpen() && failure.isEmpty(), now);
     ack();
+    trash();
     Input from = input;
     if (from != null && from.isOpen) {
       from.source.setPrefetch(prefetch());
@@ -318,9 +333,37 @@ public final class Transfer implements Work {
     }
   }
 
+  private void discard(Parcel parcel, Discard why) {
+    switch (why.fate) {
+      case ACKED -> {
+        taken.add(parcel);
+        count();
+      }
+      case REJECTED -> {
+        Objects.requireNonNull(input).source.reject(parcel);
+        memory.release(parcel);
+        count();
+      }
+      case TRASHED -> {
+        forTrash.add(parcel);
+        wake.run();
+      }
+    }
+  }
+
+  private void trash() {
+    Input from = input;
+    if (from != null && trashing.isEmpty() && !forTrash.isEmpty()) {
+      trashing = forTrash;
+      forTrash = new ArrayList<>();
+      from.source.trash(trashing).whenComplete((done, error) -> from.onTrashed(error));
+    }
+  }
+
   @Override
   public int held() {
-    return waiting.size() + sent.size() + refused.size() + renewals.size();
+    int discarded = forTrash.size() + trashing.size();
+    return waiting.size() + sent.size() + refused.size() + renewals.size() + discarded;
   }
 
   /** A bridge with a limit takes no later message in place of one that it cannot forward. */
@@ -377,7 +420,13 @@ public final class Transfer implements Work {
     boolean canSend = isOpen() && end != End.FAILED && refusalReason().isEmpty();
     return sent.isEmpty()
         && renewals.isEmpty()
+        && trashing.isEmpty()
         && (!canSend || (waiting.isEmpty() && (input == null || !input.source.isConsuming())));
+  }
+
+  private void endRefusal() {
+    backoff.onTaken();
+    refusal = "";
   }
 
   private void count() {
@@ -404,9 +453,7 @@ public final class Transfer implements Work {
                 parcel.message().getRoutingKey(),
                 reason);
     if (options.onInvalid() == BridgeSpec.OnInvalid.REJECT) {
-      source.reject(parcel);
-      memory.release(parcel);
-      count();
+      discard(parcel, Discard.INVALID);
     } else if (options.onInvalid() == BridgeSpec.OnInvalid.STOP) {
       fail(problem + ". Remove it and restart the bridge, or set on-invalid to keep or reject");
     } else if (countsReturns() && parcel.requeues() > 0) {
@@ -471,6 +518,10 @@ public final class Transfer implements Work {
   private void closeSource() {
     ack();
     waiting.addAll(sent);
+    waiting.addAll(forTrash);
+    waiting.addAll(trashing);
+    forTrash.clear();
+    trashing = List.of();
     refused.drainTo(waiting, clockMs.getAsLong());
     if (countsReturns() && !waiting.isEmpty()) {
       returns.onReturned(waiting.peek());
@@ -533,6 +584,19 @@ public final class Transfer implements Work {
   @Override
   public long forwarded() {
     return forwarded;
+  }
+
+  @Override
+  public long unroutable() {
+    return unroutable;
+  }
+
+  @Override
+  public @Nullable String noRoute() {
+    if (noRoute != null && output != null && output.destination.hasQueueFor(noRoute.message)) {
+      noRoute = null;
+    }
+    return noRoute == null ? null : noRoute.text;
   }
 
   @Override
@@ -645,11 +709,12 @@ public final class Transfer implements Work {
       }
       parcel.order = deliveries++;
       try {
-        if (!returns.onDelivery(parcel) && hooks.rewrite(parcel)) {
+        if (returns.onDelivery(parcel)) {
+          discard(parcel, Discard.FORWARDED_BEFORE);
+        } else if (hooks.rewrite(parcel)) {
           waiting.add(parcel);
         } else {
-          taken.add(parcel);
-          count();
+          discard(parcel, Discard.TOO_MANY_HOPS);
         }
       } catch (RuntimeException e) {
         onInvalid(parcel, Context.reason(e), true);
@@ -664,6 +729,26 @@ public final class Transfer implements Work {
       hasDelivered = true;
       memory.onArrived(parcel);
       return !hasEnough(); // the source takes any other back when it closes
+    }
+
+    /** A message that the trash has not taken is offered again, since a requeue would count. */
+    void onTrashed(@Nullable Throwable error) {
+      if (this != input) {
+        return;
+      } else if (error == null) {
+        unroutable += trashing.size();
+        endRefusal();
+        for (Parcel parcel : trashing) {
+          memory.release(parcel);
+          count();
+        }
+      } else {
+        waiting.addAll(trashing);
+        refusal = "the trash does not take an unroutable message: " + Context.reason(error);
+        backoff.onRefusal(clockMs.getAsLong());
+      }
+      trashing = List.of();
+      wake.run();
     }
 
     void onReread(Parcel parcel, @Nullable Boolean isFound, @Nullable Throwable error) {
@@ -758,14 +843,10 @@ public final class Transfer implements Work {
     public void onTaken(Parcel parcel) {
       if (this == output && settle(parcel)) {
         forwarded++;
-        returns.onTaken();
-        hasUndeliverable &= parcel.requeues() > 0;
-        backoff.onTaken();
-        refusal = "";
-        if (suspects > 0) {
-          suspects--;
-        } else if (window < Integer.MAX_VALUE) {
-          window++;
+        onPassed(parcel);
+        endRefusal();
+        if (noRoute != null && Objects.equals(noRoute.way, parcel.way)) {
+          noRoute = null;
         }
         if (parcel == returns.copy()) {
           endCopy(parcel, true);
@@ -773,6 +854,34 @@ public final class Transfer implements Work {
           taken.add(parcel);
           count();
         }
+      }
+    }
+
+    @Override
+    public void onUnroutable(Parcel parcel, String route) {
+      if (this != output || !settle(parcel)) {
+        return;
+      }
+      onPassed(parcel);
+      if (parcel == returns.copy()) {
+        endCopy(parcel, false); // the source delivers the message again
+      } else if (hooks.keepsUnroutable()) {
+        noRoute = new NoRoute(Parcel.withoutBody(parcel.message()), parcel.way, route);
+        discard(parcel, Discard.UNROUTABLE);
+      } else {
+        endRefusal();
+        discard(parcel, Discard.UNWANTED);
+      }
+    }
+
+    /** The destination has answered without a refusal, so more messages may be under way. */
+    private void onPassed(Parcel parcel) {
+      returns.onTaken();
+      hasUndeliverable &= parcel.requeues() > 0;
+      if (suspects > 0) {
+        suspects--;
+      } else if (window < Integer.MAX_VALUE) {
+        window++;
       }
     }
 
@@ -830,10 +939,8 @@ public final class Transfer implements Work {
     @Override
     public void onGivenUp(Parcel parcel, String reason) {
       if (this == output && settle(parcel) && input != null) {
-        memory.release(parcel);
         refusal = reason;
-        input.source.reject(parcel);
-        count();
+        discard(parcel, Discard.GIVEN_UP);
       }
     }
 

@@ -2,6 +2,7 @@ package io.quorate.bridge;
 
 import io.quorate.raftqueue.api.admin.Bridges.State;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** What a {@link Run} drives and reports. For the loop. */
 public interface Work {
@@ -50,6 +51,16 @@ public interface Work {
   default void setLeaving(boolean isLeaving) {}
 
   long forwarded();
+
+  /** The messages that have left the source although the destination had no queue for them. */
+  default long unroutable() {
+    return 0;
+  }
+
+  /** Names the route of the latest such message, until that is known to lead to a queue. */
+  default @Nullable String noRoute() {
+    return null;
+  }
 
   /** The deliveries that it has not acked. */
   int held();

@@ -78,6 +78,39 @@ class TransferSimulationTest {
 
   @ParameterizedTest
   @MethodSource("worlds")
+  void eachMessageReachesAQueueOrTheTrashThroughCrashes(int seed, boolean isNumbered) {
+    World world = new World(seed, MESSAGES, isNumbered);
+    world.isUnroutable = id -> id % 3 == 0;
+    world.new Node(USUAL);
+    failOften(world, seed % 4 < 2 ? World::crashSource : World::crashDestination);
+    assertThat(List.copyOf(new TreeSet<>(world.trashed)))
+        .isEqualTo(ALL.stream().filter(world.isUnroutable::test).toList());
+    assertThat(List.copyOf(new TreeSet<>(world.received)))
+        .isEqualTo(ALL.stream().filter(world.isUnroutable.negate()::test).toList());
+    assertThat(world.left()).isZero();
+  }
+
+  @ParameterizedTest
+  @MethodSource("worlds")
+  void anUnroutableMessageWaitsForTheTrashWithoutARequeue(int seed, boolean isNumbered) {
+    World world = new World(seed, MESSAGES, isNumbered);
+    world.isUnroutable = id -> true;
+    world.isTrashDown = true;
+    Transfer transfer = world.new Node(USUAL).transfer;
+    world.run(ENOUGH_MS);
+    assertThat(world.left()).isEqualTo(MESSAGES);
+    assertThat(transfer.state()).isEqualTo(State.BLOCKED);
+    world.isTrashDown = false;
+    world.run(ENOUGH_MS);
+    assertThat(world.trashed.stream().sorted().toList()).isEqualTo(ALL);
+    assertThat(world.deliveryCounts.values()).containsOnly(1);
+    assertThat(transfer.unroutable()).isEqualTo(MESSAGES);
+    assertThat(transfer.forwarded()).isZero();
+    assertThat(transfer.state()).isEqualTo(State.RUNNING);
+  }
+
+  @ParameterizedTest
+  @MethodSource("worlds")
   void aFrozenRunThatWakesBesideItsSuccessorIsHarmless(int seed, boolean isNumbered) {
     World world = new World(seed, MESSAGES, isNumbered);
     World.Node first = world.new Node(USUAL);

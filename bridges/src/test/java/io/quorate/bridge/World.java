@@ -29,6 +29,14 @@ final class World {
 
   private record Stored(int id, PublishOptions.Number number) {}
 
+  private static final Hooks SHOVEL =
+      new Hooks() {
+        @Override
+        public boolean keepsUnroutable() {
+          return true;
+        }
+      };
+
   final Random random;
   private final PriorityQueue<Event> events =
       new PriorityQueue<>(Comparator.comparingLong(Event::atMs).thenComparingLong(Event::order));
@@ -52,6 +60,8 @@ final class World {
   int mostReturns;
   private final Map<Long, Integer> returnCounts = new HashMap<>();
   final List<Integer> rejected = new ArrayList<>();
+  final List<Integer> trashed = new ArrayList<>();
+  boolean isTrashDown;
 
   // The destination.
   final List<Integer> received = new ArrayList<>();
@@ -68,6 +78,7 @@ final class World {
   final List<Integer> copies = new ArrayList<>();
   int room = Integer.MAX_VALUE;
   IntPredicate isInvalid = id -> false;
+  IntPredicate isUnroutable = id -> false;
   IntPredicate closesChannel = id -> false;
 
   World(long seed, int messages, boolean isNumbered) {
@@ -169,7 +180,7 @@ final class World {
       transfer =
           new Transfer(
               options,
-              Hooks.NONE,
+              SHOVEL,
               new Transfer.Ends(() -> new In(this), () -> new Out(this), 1),
               returns,
               new HeldMemory(new MemoryPool(0), this::wake),
@@ -334,6 +345,25 @@ final class World {
     }
 
     @Override
+    public CompletableFuture<?> trash(List<Parcel> parcels) {
+      CompletableFuture<Void> kept = new CompletableFuture<>();
+      up.send(
+          () -> {
+            if (isTrashDown) {
+              node.tell(() -> kept.completeExceptionally(new IllegalStateException("down")));
+              return;
+            }
+            parcels.forEach(one -> trashed.add(Integer.valueOf(one.message().getRoutingKey())));
+            node.tell(
+                () -> {
+                  ack(parcels);
+                  kept.complete(null);
+                });
+          });
+      return kept;
+    }
+
+    @Override
     public boolean keep(Parcel parcel) {
       return true;
     }
@@ -436,6 +466,8 @@ final class World {
       } else if (isHalfRefused.test(id)) {
         copies.add(id);
         reply(() -> listener.onLater(parcel, "one is full"));
+      } else if (isUnroutable.test(id)) {
+        reply(() -> listener.onUnroutable(parcel, "the key " + id));
       } else if (isInvalid.test(id)) {
         fail(to -> to.onOneInvalid("too large"));
       } else if (closesChannel.test(id)) {

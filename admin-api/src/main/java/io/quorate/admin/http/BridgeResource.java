@@ -51,6 +51,8 @@ record BridgeResource(Services services) implements Routes.Resource {
       @Nullable String destExchange,
       @Nullable String destExchangeKey,
       long forwarded,
+      long unroutable,
+      @Nullable String noRoute,
       long pending,
       JsonPrimitive remaining,
       JsonPrimitive remainingUnacked,
@@ -204,6 +206,8 @@ record BridgeResource(Services services) implements Routes.Resource {
         details.get("dest_exchange"),
         details.get("dest_exchange_key"),
         status.forwarded(),
+        status.unroutable(),
+        status.noRoute(),
         status.pending(),
         status.remaining() < 0 ? UNLIMITED : new JsonPrimitive(status.remaining()),
         status.remaining() < 0

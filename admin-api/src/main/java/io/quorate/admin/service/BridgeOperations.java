@@ -52,6 +52,19 @@ public final class BridgeOperations {
     return bridges.status();
   }
 
+  /** The name of a running shovel that reads a queue and last found no route; else null. */
+  public CompletableFuture<@Nullable String> shovelWithoutRoute(QueueDefinition source) {
+    return bridges
+        .status()
+        .<@Nullable String>thenApply(
+            all ->
+                all.stream()
+                    .filter(one -> one.sourceId() == source.ref().id() && one.noRoute() != null)
+                    .map(Bridges.Status::name)
+                    .findFirst()
+                    .orElse(null));
+  }
+
   // ---- parameters
 
   /** The kinds of parameters that users set. */

@@ -4,8 +4,10 @@ import static io.quorate.bridge.remote.Channels.attempt;
 import static io.quorate.bridge.remote.RemoteBroker.knowsTransit;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Return;
 import com.rabbitmq.client.ShutdownSignalException;
 import com.rabbitmq.client.impl.Frame;
 import io.quorate.bridge.Context;
@@ -15,6 +17,7 @@ import io.quorate.bridge.Parcel;
 import io.quorate.bridge.ProducerNumbers;
 import io.quorate.bridge.To;
 import io.quorate.bridge.remote.Connections;
+import io.quorate.bridge.remote.Socket;
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.PublishHeaders;
 import io.quorate.message.v1.Message;
@@ -22,8 +25,6 @@ import io.quorate.raftqueue.api.catalog.KeyHeaders;
 import io.quorate.raftqueue.api.message.PublishOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -53,14 +54,29 @@ public final class RemoteDestination extends RemoteEnd implements Destination {
     }
   }
 
+  /** Those of the message that is coming back, as they were sent. */
+  private static final class ReturnedProperties implements Socket.Reader {
+    ByteString latest = ByteString.EMPTY;
+
+    @Override
+    public boolean onHeader(ByteString properties, long bodyBytes) {
+      latest = properties;
+      return false;
+    }
+
+    @Override
+    public void onBodyPart(ByteBuffer part) {}
+  }
+
   private final To to;
   private final String producer = UUID.randomUUID().toString();
 
-  /** By their numbers, in order. */
-  private final Map<Long, Parcel> unconfirmed = new LinkedHashMap<>();
+  private final Unconfirmed unconfirmed = new Unconfirmed();
+  private final ReturnedProperties returned = new ReturnedProperties();
 
   private @Nullable Listener listener;
   private Protection protection = Protection.NONE;
+  private Runnable stopReading = () -> {};
 
   /** The client also counts a message that it refuses to send. */
   private long published;
@@ -82,6 +98,10 @@ public final class RemoteDestination extends RemoteEnd implements Destination {
         this::setUp,
         isQuorate -> {
           protection = isQuorate ? Protection.NUMBERS : Protection.NONE;
+          Socket socket = shared().socket();
+          int number = channel().getChannelNumber();
+          socket.readProperties(number, returned);
+          stopReading = () -> socket.stopReading(number, returned);
           events.onOpen();
         });
   }
@@ -100,10 +120,7 @@ public final class RemoteDestination extends RemoteEnd implements Destination {
     channel.addConfirmListener(
         (number, isMultiple) -> onAnswer(number, isMultiple, true),
         (number, isMultiple) -> onAnswer(number, isMultiple, false));
-    // It comes before the confirm of its message, which is then ignored.
-    channel.addReturnListener(
-        back ->
-            onLost("no queue takes messages with the routing key '" + back.getRoutingKey() + "'"));
+    channel.addReturnListener(this::onReturn);
     channel.confirmSelect();
     return knowsTransit(channel.getConnection());
   }
@@ -144,19 +161,18 @@ public final class RemoteDestination extends RemoteEnd implements Destination {
       if (protection == Protection.NUMBERS) {
         message = asNoCancellation(ProducerNumbers.remove(context, message));
       }
-      String queue = to.queue();
+      List<String> route = to.queue() == null ? to.routeOf(message) : List.of("", to.queue());
+      message = message.toBuilder().setExchange(route.get(0)).setRoutingKey(route.get(1)).build();
       channel()
           .basicPublish(
-              queue != null ? "" : Objects.requireNonNullElse(to.exchange(), message.getExchange()),
-              queue != null
-                  ? queue
-                  : Objects.requireNonNullElse(to.routingKey(), message.getRoutingKey()),
-              to.isMandatory(),
+              message.getExchange(),
+              message.getRoutingKey(),
+              true,
               false,
               new Encoded(message.getProperties()),
               message.getBody().asReadOnlyByteBuffer(),
               null);
-      unconfirmed.put(++published, parcel);
+      unconfirmed.add(++published, parcel, message);
     } catch (ShutdownSignalException e) {
       return false; // the listener of the channel tells why
     } catch (IOException e) {
@@ -193,26 +209,30 @@ public final class RemoteDestination extends RemoteEnd implements Destination {
   }
 
   private void onAnswer(long number, boolean isMultiple, boolean isTaken) {
-    if (!isMultiple) {
-      answer(unconfirmed.remove(number), isTaken);
-      return;
-    }
-    Iterator<Map.Entry<Long, Parcel>> oldest = unconfirmed.entrySet().iterator();
-    while (oldest.hasNext()) {
-      Map.Entry<Long, Parcel> next = oldest.next();
-      if (next.getKey() > number) {
-        return;
+    for (Parcel parcel : unconfirmed.takeAnswered(number, isMultiple)) {
+      if (isTaken) {
+        listener().onTaken(parcel);
+      } else {
+        listener().onLater(parcel, "the destination refuses messages; a queue may be full");
       }
-      oldest.remove();
-      answer(next.getValue(), isTaken);
     }
   }
 
-  private void answer(@Nullable Parcel parcel, boolean isTaken) {
-    if (parcel != null && isTaken) {
-      listener().onTaken(parcel);
-    } else if (parcel != null) {
-      listener().onLater(parcel, "the destination refuses messages; a queue may be full");
+  /** It comes before the confirm of its message, which is then ignored. */
+  private void onReturn(Return back) {
+    if (to.isMandatory()) {
+      onLost("no queue takes messages with the routing key '" + back.getRoutingKey() + "'");
+      return;
+    }
+    Message message =
+        Message.newBuilder()
+            .setExchange(back.getExchange())
+            .setRoutingKey(back.getRoutingKey())
+            .setProperties(returned.latest)
+            .setBody(UnsafeByteOperations.unsafeWrap(back.getBody()))
+            .build();
+    for (Parcel parcel : unconfirmed.takeReturned(message)) {
+      listener().onUnroutable(parcel, to.describeRoute(message));
     }
   }
 
@@ -237,6 +257,6 @@ public final class RemoteDestination extends RemoteEnd implements Destination {
 
   @Override
   public void close() {
-    closeChannel();
+    closeChannel().thenRun(() -> context.post(stopReading));
   }
 }

@@ -19,6 +19,7 @@ import io.quorate.bridge.From;
 import io.quorate.bridge.HeldMemory;
 import io.quorate.bridge.Hooks;
 import io.quorate.bridge.Parcel;
+import io.quorate.bridge.RemoteTrash;
 import io.quorate.bridge.Returns;
 import io.quorate.bridge.Source;
 import io.quorate.bridge.StreamPlace;
@@ -700,6 +701,20 @@ public final class RemoteSource extends RemoteEnd implements Source {
     } catch (IOException | ShutdownSignalException e) {
       context.post(() -> onLost(Connections.reason(e)));
     }
+  }
+
+  @Override
+  public CompletableFuture<?> trash(List<Parcel> parcels) {
+    CompletableFuture<Void> copied =
+        isReadAsStream()
+            ? CompletableFuture.completedFuture(null)
+            : RemoteTrash.keep(context, spec.key(), parcels);
+    return copied.thenRun(
+        () -> {
+          if (!isClosed) {
+            ack(parcels);
+          }
+        });
   }
 
   @Override

@@ -18,6 +18,7 @@ import org.apache.qpid.protonj2.types.UnsignedLong;
 import org.apache.qpid.protonj2.types.messaging.Accepted;
 import org.apache.qpid.protonj2.types.messaging.Outcome;
 import org.apache.qpid.protonj2.types.messaging.Rejected;
+import org.apache.qpid.protonj2.types.messaging.Released;
 import org.apache.qpid.protonj2.types.messaging.Source;
 import org.apache.qpid.protonj2.types.messaging.Target;
 import org.apache.qpid.protonj2.types.transport.AmqpError;
@@ -27,7 +28,7 @@ import org.apache.qpid.protonj2.types.transport.LinkError;
 import org.apache.qpid.protonj2.types.transport.SenderSettleMode;
 import org.jspecify.annotations.Nullable;
 
-/** Sends to an address of another broker. Only the outcome {@code accepted} acks the source. */
+/** Sends to an address of another broker. Only the outcome {@code accepted} means it is stored. */
 final class Amqp10Destination implements Destination {
 
   /** The conditions that no second attempt changes. */
@@ -96,10 +97,8 @@ final class Amqp10Destination implements Destination {
     if (unsent != null || !sender().isSendable()) {
       return false;
     }
-    boolean isRouted =
-        target.address().startsWith("/exchange") || target.address().startsWith("/topic/");
     if (listener()
-        .holdBack(parcel, isRouted ? new Way(target.address(), true) : Way.bySize(parcel))) {
+        .holdBack(parcel, isExchange() ? new Way(target.address(), true) : Way.bySize(parcel))) {
       return true;
     }
     ProtonBuffer encoded;
@@ -122,6 +121,11 @@ final class Amqp10Destination implements Destination {
     byte[] tag = ByteBuffer.allocate(Long.BYTES).putLong(deliveries++).array();
     peer.attempt(() -> write(sender().next().setTag(tag).setLinkedResource(parcel)));
     return true;
+  }
+
+  /** At any other address, {@code released} means that a queue or a receiver is missing for now. */
+  private boolean isExchange() {
+    return target.address().startsWith("/exchange") || target.address().startsWith("/topic/");
   }
 
   private void write(OutgoingDelivery delivery) {
@@ -148,6 +152,8 @@ final class Amqp10Destination implements Destination {
     ErrorCondition error = state instanceof Rejected rejected ? rejected.getError() : null;
     if (state instanceof Accepted) {
       listener().onTaken(parcel);
+    } else if (state instanceof Released && isExchange()) {
+      listener().onUnroutable(parcel, "the address '" + target.address() + "'");
     } else if (error != null && isOfMessage(error.getCondition())) {
       listener().onInvalid(parcel, Peer.describe(error));
     } else if (error != null) {

@@ -9,6 +9,7 @@ import io.quorate.bridge.Destination.Protection;
 import io.quorate.bridge.From;
 import io.quorate.bridge.HeldMemory;
 import io.quorate.bridge.Parcel;
+import io.quorate.bridge.RemoteTrash;
 import io.quorate.bridge.Source;
 import io.quorate.bridge.StreamPlace;
 import io.quorate.frontend.core.AmqpSettings;
@@ -344,6 +345,20 @@ public final class Amqp10Source implements Source {
   public void reject(Parcel parcel) {
     settle(parcel, new Rejected());
     place.onDone(parcel);
+  }
+
+  @Override
+  public CompletableFuture<?> trash(List<Parcel> parcels) {
+    CompletableFuture<Void> copied =
+        place.isStream()
+            ? CompletableFuture.completedFuture(null)
+            : RemoteTrash.keep(context, spec.key(), parcels);
+    return copied.thenRun(
+        () -> {
+          if (!isClosed) {
+            ack(parcels);
+          }
+        });
   }
 
   @Override

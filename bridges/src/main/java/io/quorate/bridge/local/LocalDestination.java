@@ -358,10 +358,16 @@ public final class LocalDestination implements Destination {
         if (to.isMandatory()) {
           listener().onLost("no queue takes the messages");
         } else {
-          listener().onTaken(parcel);
+          listener().onUnroutable(parcel, to.describeRoute(parcel.message()));
         }
       }
     }
+  }
+
+  @Override
+  public boolean hasQueueFor(Message message) {
+    List<String> route = to.routeOf(message);
+    return intake.hasQueueFor(withRoute(message, route.get(0), route.get(1)));
   }
 
   @Override

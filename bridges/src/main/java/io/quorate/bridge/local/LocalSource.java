@@ -515,11 +515,24 @@ public final class LocalSource implements Source {
 
   @Override
   public void reject(Parcel parcel) {
-    onEnded(parcel);
+    discard(List.of(parcel), Feedbacks.UNDELIVERABLE);
+  }
+
+  @Override
+  public CompletableFuture<?> trash(List<Parcel> parcels) {
+    discard(parcels, Feedbacks.UNROUTABLE);
+    return completedFuture(null);
+  }
+
+  private void discard(List<Parcel> parcels, Feedback why) {
+    parcels.forEach(this::onEnded);
     if (feed != null) {
-      ackInStream(feed, List.of(parcel)); // it has no dead letters
+      ackInStream(feed, parcels); // it keeps them
     } else {
-      release(List.of(parcel), broker::reject);
+      release(
+          parcels,
+          (queue, consumer, positions, done) ->
+              broker.giveBack(queue, consumer, positions, true, why, done));
     }
   }
 

@@ -16,13 +16,14 @@ import java.util.stream.Stream;
 /** The metrics of the bridges that run on this node. */
 final class BridgeMetrics {
 
-  /** Bridges with series of their own: those with the most pending messages. */
+  /** Bridges with series of their own: those with the most messages. */
   private static final int MAX_BRIDGES = 1_000;
 
   private final MultiGauge shovels;
   private final MultiGauge links;
   private final MultiGauge idle;
   private final MultiGauge pending;
+  private final MultiGauge unroutable;
 
   BridgeMetrics(MeterRegistry registry) {
     shovels = gauge(registry, "rabbitmq.shovel.dynamic", "Shovels on this node by state");
@@ -30,6 +31,11 @@ final class BridgeMetrics {
     idle =
         gauge(registry, "quorate.bridge.idle.seconds", "Time since a bridge forwarded a message");
     pending = gauge(registry, "quorate.bridge.pending.messages", "Messages that a bridge holds");
+    unroutable =
+        gauge(
+            registry,
+            "quorate.bridge.unroutable.messages",
+            "Messages for which the exchange of a shovel had no queue");
   }
 
   private static MultiGauge gauge(MeterRegistry registry, String name, String description) {
@@ -47,6 +53,14 @@ final class BridgeMetrics {
             .toList();
     showEach(idle, shown, one -> one.idleMs() / 1_000.0);
     showEach(pending, shown, one -> (double) one.pending());
+    showEach(
+        unroutable,
+        all.stream()
+            .filter(one -> one.kind().equals(Bridges.SHOVEL))
+            .sorted(Comparator.comparingLong(Status::unroutable).reversed())
+            .limit(MAX_BRIDGES)
+            .toList(),
+        one -> (double) one.unroutable());
   }
 
   private static void showStates(MultiGauge gauge, List<Status> all, String kind) {

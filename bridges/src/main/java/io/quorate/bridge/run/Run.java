@@ -19,6 +19,7 @@ import io.quorate.bridge.local.LocalSource;
 import io.quorate.bridge.local.Mover;
 import io.quorate.raftqueue.api.admin.Bridges.State;
 import io.quorate.raftqueue.api.admin.Bridges.Status;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.system.PlainText;
 import java.util.List;
 import java.util.Map;
@@ -354,11 +355,23 @@ final class Run {
             sinceMs,
             reason,
             work.forwarded(),
+            work.unroutable(),
+            work.noRoute(),
+            sourceId(),
             work.held(),
             work.remaining(),
             work.idleMs(),
             work.isExactlyOnce(),
             details);
+  }
+
+  private long sourceId() {
+    From from = spec.source();
+    QueueDefinition queue =
+        from.isLocal()
+            ? context.broker().catalog().queue(from.uris().get(0).vhost(), from.queue())
+            : null;
+    return queue == null ? 0 : queue.ref().id();
   }
 
   /** Of a bridge that is paused, or that no node has started. */
@@ -373,6 +386,9 @@ final class Run {
         state,
         sinceMs,
         "",
+        0,
+        0,
+        null,
         0,
         0,
         -1,

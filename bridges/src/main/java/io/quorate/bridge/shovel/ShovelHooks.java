@@ -64,6 +64,11 @@ final class ShovelHooks implements Hooks {
   }
 
   @Override
+  public boolean keepsUnroutable() {
+    return true;
+  }
+
+  @Override
   public boolean keepsSource() {
     return true;
   }

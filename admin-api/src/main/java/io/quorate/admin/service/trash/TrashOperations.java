@@ -182,8 +182,30 @@ public record TrashOperations(Services services, UserDefinition user) {
               }
               return new TargetPreparation(services, user, entry.queue(), to)
                   .run(entry.bytes())
+                  .thenCompose(prepared -> requireRoute(entry, prepared))
                   .thenCompose(
                       prepared -> begin(entry, requireRaisedLimits(entry, prepared), after));
+            });
+  }
+
+  /** The shovel would take the restored messages, and put them into the trash again. */
+  private CompletableFuture<TargetPreparation.Prepared> requireRoute(
+      TrashEntry entry, TargetPreparation.Prepared prepared) {
+    if (entry.cause() != TrashEntry.Cause.UNROUTABLE) {
+      return completedFuture(prepared);
+    }
+    return services
+        .bridges()
+        .shovelWithoutRoute(prepared.target())
+        .thenApply(
+            shovel -> {
+              if (shovel != null) {
+                throw refusal(
+                    entry,
+                    "shovel '%s' reads queue '%s', and its exchange had no queue for them; add the binding, and restart the shovel if that exchange is in another broker, or restore into another queue"
+                        .formatted(shovel, prepared.target().name()));
+              }
+              return prepared;
             });
   }
 

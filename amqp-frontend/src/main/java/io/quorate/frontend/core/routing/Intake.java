@@ -17,11 +17,13 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CurrentCatalog;
 import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.access.ExclusiveAccess;
+import io.quorate.raftqueue.api.catalog.BoundedRouting;
 import io.quorate.raftqueue.api.catalog.KeyHeaders;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.RouteProbe;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.message.Commit;
@@ -69,7 +71,7 @@ public final class Intake {
       return publish.queues();
     }
 
-    /** Its sender has named the queue, so a commit must fail if that is deleted. */
+    /** No other queue gets the message, so a commit must fail if this one is deleted. */
     private Admitted needingQueues() {
       return new Admitted(
           new Commit.Publish(
@@ -130,7 +132,28 @@ public final class Intake {
     PublishedMessage published = published(message);
     List<QueueRef> queues =
         router.route(sender.catalog(), sender.access(), sender.user(), published, isRefreshed);
-    return queues == null ? null : asPublished(message, published, source, queues);
+    if (queues == null) {
+      return null;
+    }
+    Admitted admitted = asPublished(message, published, source, queues);
+    // The commit acks the original, so the deletion of its only queue would destroy the message.
+    boolean needsQueue = source != null && queues.size() == 1 && queues.get(0).replicated();
+    return needsQueue ? admitted.needingQueues() : admitted;
+  }
+
+  /** Whether the bindings that this node knows lead a message to a queue. It admits nothing. */
+  public boolean hasQueueFor(Message message) {
+    try {
+      PublishedMessage published = published(message);
+      return RouteProbe.reachesQueue(
+          broker.catalog(),
+          vhost,
+          published.routingExchange(),
+          published.routingKeys(),
+          new BoundedRouting(published, steps -> {}));
+    } catch (RefusedException tooCostly) {
+      return false;
+    }
   }
 
   /** Admits the broker's own message for an internal exchange. */

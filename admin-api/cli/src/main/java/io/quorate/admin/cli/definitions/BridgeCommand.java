@@ -70,7 +70,8 @@ public final class BridgeCommand extends CommandGroup {
       description = {
         "List shovels, federation links and upstreams.",
         "",
-        "FORWARDED: messages since the bridge began on its node."
+        "FORWARDED: messages since the bridge began on its node.",
+        "UNROUTABLE: messages since then for which the exchange of a shovel had no queue."
       })
   void list(@Mixin VhostFilter vhost) {
     ListBridgesResponse reply =

@@ -63,6 +63,7 @@ final class BridgeText {
         .left("STATE", Bridge::getState)
         .right("NODE", one -> one.hasNode() ? one.getNode() : "-")
         .right("FORWARDED", one -> one.hasNode() ? one.getForwarded() : "-")
+        .right("UNROUTABLE", one -> one.hasNode() ? one.getUnroutable() : "-")
         .left(
             "FROM",
             one ->
@@ -76,6 +77,12 @@ final class BridgeText {
     for (Bridge bridge : bridges) {
       if (!bridge.getReason().isEmpty()) {
         out.println(PlainText.printable(bridge.getName() + ": " + bridge.getReason()));
+      }
+      if (!bridge.getNoRoute().isEmpty()) {
+        out.println(
+            PlainText.printable(
+                "%s: no queue takes messages for %s; see `quorate trash list`"
+                    .formatted(bridge.getName(), bridge.getNoRoute())));
       }
     }
   }

@@ -76,6 +76,9 @@ public interface Bridges {
    * @param sinceMs when it entered its state, in milliseconds since 1970
    * @param reason why it is blocked or terminated; else empty
    * @param forwarded messages that the destination has taken since the bridge began on this node
+   * @param unroutable messages since then that a shovel's exchange had no queue for
+   * @param noRoute names the route of the latest of them, until it is known to lead to a queue
+   * @param sourceId of the queue that it reads; 0 unless that is in this cluster
    * @param pending messages that it has from the source and the destination has not taken yet
    * @param remaining messages until it deletes itself; -1 without such a limit
    * @param idleMs since the destination last took a message, or since the start
@@ -92,6 +95,9 @@ public interface Bridges {
       long sinceMs,
       String reason,
       long forwarded,
+      long unroutable,
+      @Nullable String noRoute,
+      long sourceId,
       long pending,
       long remaining,
       long idleMs,

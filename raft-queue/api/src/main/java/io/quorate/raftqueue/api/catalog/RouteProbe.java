@@ -6,7 +6,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Takes the route of a message, and notes the exchanges on it. */
-final class RouteProbe implements RoutedMessage {
+public final class RouteProbe implements RoutedMessage {
 
   private final RoutedMessage message;
   private final List<ExchangeDefinition> passed = new ArrayList<>();
@@ -21,6 +21,13 @@ final class RouteProbe implements RoutedMessage {
     RouteProbe probe = new RouteProbe(message);
     catalog.route(first.vhost(), first.name(), keys, probe);
     return probe.passed;
+  }
+
+  /** For a report, which may rest on a catalog that is behind. */
+  public static boolean reachesQueue(
+      Catalog catalog, String vhost, String exchange, List<String> keys, RoutedMessage message) {
+    List<QueueRef> queues = catalog.route(vhost, exchange, keys, message);
+    return queues != null && !queues.isEmpty();
   }
 
   @Override
