@@ -91,6 +91,14 @@ final class LogMutator {
                       .forEach(one -> one.getCancellationBuilder().setAfterMs(0));
                 }
               });
+      case NEW_LIMIT_TAKEN_AS_OLD ->
+          change(
+              entry,
+              (session, operation) -> {
+                if (operation.hasSetLimits()) {
+                  operation.getSetLimitsBuilder().clearLimits();
+                }
+              });
       case DEAD_LETTER_LOST ->
           change(
               entry,

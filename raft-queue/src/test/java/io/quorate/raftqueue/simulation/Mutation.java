@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.simulation;
 
+import io.quorate.raftqueue.api.cluster.Release;
+
 /** A deliberate defect of the product, with the finding of the check that has to detect it. */
 enum Mutation {
   NONE(""),
@@ -130,6 +132,9 @@ enum Mutation {
   /** A message keeps the end that a policy gave it. */
   TIMERS_OUTLIVE_POLICY("by a rule that was not in force: EXPIRED", 6),
 
+  /** The replicas do not learn that a policy has lowered a limit. */
+  NEW_LIMIT_TAKEN_AS_OLD("destroyed unasked"),
+
   /** A key keeps the end that a policy gave it. */
   KEYS_OUTLIVE_POLICY("duplicate by a rule that was not in force", 61),
 
@@ -235,6 +240,8 @@ enum Mutation {
           CANCELS_DUE_MESSAGES ->
           isSmall && run.keys();
       case OLD_CATALOG_TRUSTED, TIMERS_OUTLIVE_POLICY -> isSmall && run.policies() && !run.keys();
+      case NEW_LIMIT_TAKEN_AS_OLD ->
+          isSmall && run.policies() && !run.keys() && run.level() >= Release.LEVEL_5;
       case KEYS_OUTLIVE_POLICY, ANY_POLICY_ENDS_KEYS -> isSmall && run.policies() && run.keys();
       case QUOTA_IGNORED -> isSmall && run.hasQuota();
       case ORPHANS_NOT_PARKED -> isSmall && run.orphans();

@@ -320,6 +320,23 @@ final class Oracle implements ApplyListener, QueueListener {
     message.deadLettered = true;
   }
 
+  /** The trash has what no rule of its arrival lets go, and nothing that a fixed rule drops. */
+  private void checkTrash(TrackedMessage message, Removal reason) {
+    if (state.level() < Release.LEVEL_5 || sim.isDeleted(message.queue)) {
+      return;
+    }
+    boolean isKept =
+        state.trash().entries().stream()
+            .filter(entry -> entry.record().getLabel().getQueue().getId() == message.queue)
+            .map(entry -> entry.messages().get(entry.messages().nextPosition() - 1))
+            .anyMatch(last -> SimMessages.name(last.message()).equals(message.payload));
+    if (reason == Removal.DELIVERY_LIMIT || sim.policies().isByLaterRule(message, reason)) {
+      sim.check(isKept, message.tag(), "destroyed unasked: %s", reason);
+    } else {
+      sim.check(!isKept || sim.policies().isOn(), message.tag(), "in the trash without a reason");
+    }
+  }
+
   /** Each dropped message has a reason that the settings of its queue give. */
   @Override
   public void onDropped(QueueState queue, long position, Removal reason) {
@@ -359,6 +376,7 @@ final class Oracle implements ApplyListener, QueueListener {
         message.tag(),
         "dropped and not dead-lettered");
     if (!message.deadLettered) {
+      checkTrash(message, reason);
       message.exit =
           switch (reason) {
             case EXPIRED -> Exit.EXPIRED;

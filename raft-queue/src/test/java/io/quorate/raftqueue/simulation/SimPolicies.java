@@ -136,8 +136,12 @@ final class SimPolicies {
   }
 
   private boolean wasInForce(long queue, Predicate<QueueSettings> rule) {
-    int first = (int) changes.stream().filter(one -> one.atMs() < decidedFromMs - ERROR_MS).count();
-    int last = (int) changes.stream().filter(one -> one.atMs() <= decidedToMs + ERROR_MS).count();
+    return wasInForce(queue, decidedFromMs, decidedToMs, rule);
+  }
+
+  private boolean wasInForce(long queue, long fromMs, long toMs, Predicate<QueueSettings> rule) {
+    int first = (int) changes.stream().filter(one -> one.atMs() < fromMs - ERROR_MS).count();
+    int last = (int) changes.stream().filter(one -> one.atMs() <= toMs + ERROR_MS).count();
     return IntStream.rangeClosed(first, last).anyMatch(known -> rule.test(settings(queue, known)));
   }
 
@@ -166,6 +170,36 @@ final class SimPolicies {
         message.tag(),
         "dropped by a rule that was not in force: %s",
         reason);
+  }
+
+  /**
+   * Whether no limit that the leader can have known when a message came explains its drop. A
+   * publish waits for a current catalog only if its queue has a time to live.
+   */
+  boolean isByLaterRule(TrackedMessage message, Removal reason) {
+    long ageMs = decidedToMs + ERROR_MS - message.storedFromMs;
+    long queue = message.queue;
+    if (!isOn || ageMs >= ownTtls.getOrDefault(message.payload, QueueSettings.UNLIMITED)) {
+      return false;
+    }
+    return switch (reason) {
+      case EXPIRED ->
+          !wasInForce(
+              queue,
+              message.storedFromMs,
+              message.storedToMs,
+              rules -> ageMs >= rules.messageTtl());
+      case OVER_LENGTH ->
+          !wasInForce(
+              queue,
+              0,
+              message.storedToMs,
+              former ->
+                  wasInForce(
+                      queue,
+                      rules -> former.maxLength() <= rules.maxLength() && rules.limitsLength()));
+      default -> false;
+    };
   }
 
   /**

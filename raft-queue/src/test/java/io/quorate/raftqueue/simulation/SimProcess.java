@@ -9,6 +9,8 @@ import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Producer;
 import io.quorate.log.v1.Session;
+import io.quorate.log.v1.StoredQueue;
+import io.quorate.log.v1.TrashLabel;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.catalog.NameRange;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
@@ -538,6 +540,13 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
     return defined.contains(queueId)
         ? sim.leaderSettings(queueId, knownPolicies)
         : QueueSettings.NONE;
+  }
+
+  @Override
+  public @Nullable TrashLabel labelOfMessages(long queueId) {
+    return exists(queueId)
+        ? TrashLabel.newBuilder().setQueue(StoredQueue.newBuilder().setId(queueId)).build()
+        : null;
   }
 
   @Override

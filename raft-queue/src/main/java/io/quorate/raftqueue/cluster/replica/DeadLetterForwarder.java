@@ -432,12 +432,12 @@ public final class DeadLetterForwarder {
         || (targets.size() == 1 && catalog.queue(targets.get(0).id()) != null);
   }
 
-  /** A dead letter is dropped: at most a line a minute. */
+  /** A dead letter ends without a queue. The log gets at most a line a minute. */
   private Fate lost(QueueDefinition source, String exchange, Fate fate, String reason) {
     lost.increment();
     if (isTimeToLog()) {
       LOG.warn(
-          "queue '{}': dropped a dead letter for exchange '{}', since {}; {} on this node so far",
+          "queue '{}': no queue takes a dead letter for exchange '{}', since {}; {} on this node so far, see 'quorate trash list'",
           source.declaredName(),
           exchange,
           reason,

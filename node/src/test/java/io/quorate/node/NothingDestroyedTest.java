@@ -1,0 +1,182 @@
+package io.quorate.node;
+
+import static io.quorate.node.NodeFixture.awaitAsserted;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.Channel;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** What a queue removes without its owner's rule is in the trash, and nothing else is. */
+@Tag("queues")
+@Timeout(180)
+class NothingDestroyedTest extends ThreeNodeFixture {
+
+  private void awaitEntry(String queue, String cause, int messages) {
+    awaitAsserted(
+        () ->
+            assertThat(entries(queue))
+                .map(NothingDestroyedTest::describe)
+                .containsExactly(cause + " " + messages));
+  }
+
+  private static String describe(JsonObject entry) {
+    return entry.get("cause").getAsString() + " " + entry.get("remaining").getAsLong();
+  }
+
+  private void awaitCount(String queue, long messages) {
+    awaitAsserted(() -> assertThat(channel.messageCount(queue)).isEqualTo(messages));
+  }
+
+  private void rejectAll(String queue, int messages) throws Exception {
+    for (int i = 0; i < messages; i++) {
+      channel.basicReject(channel.basicGet(queue, false).getEnvelope().getDeliveryTag(), false);
+    }
+  }
+
+  private void setPolicy(String queue, String definition) throws Exception {
+    api.succeed(
+        "PUT",
+        "policies/%2F/" + queue,
+        "{\"pattern\": \"^" + queue + "$\", \"definition\": " + definition + "}");
+  }
+
+  @Test
+  void thePrefetchOfAWorkerThatKeepsCrashingReturnsWithNewAttempts() throws Exception {
+    declare("crashing", Map.of("x-queue-type", "quorum"), numbers(50));
+    for (int crash = 0; crash <= 20; crash++) {
+      awaitCount("crashing", 50);
+      try (Channel worker = connection.createChannel()) {
+        for (int i = 0; i < 50; i++) {
+          assertThat(worker.basicGet("crashing", false)).isNotNull();
+        }
+      }
+    }
+    awaitEntry("crashing", "delivery_limit", 50);
+    assertThat(channel.messageCount("crashing")).isZero();
+
+    quorate.succeed("trash restore crashing");
+    assertThat(drain("crashing")).isEqualTo(numbers(50));
+  }
+
+  @Test
+  void deadLettersThatNoQueueTakesReturnToTheirSource() throws Exception {
+    channel.exchangeDeclare("unbound", "direct", true);
+    channel.exchangeDeclare("full", "fanout", true);
+    declare("small", Map.of("x-max-length", 0, "x-overflow", "reject-publish"), List.of());
+    channel.queueBind("small", "full", "");
+    for (String exchange : List.of("missing", "unbound", "full")) {
+      String queue = "to." + exchange;
+      declare(queue, Map.of("x-dead-letter-exchange", exchange), numbers(10));
+      rejectAll(queue, 10);
+      awaitEntry(
+          queue, exchange.equals("full") ? "dead_letter_refused" : "dead_letter_unroutable", 10);
+      quorate.succeed("trash restore " + queue);
+      assertThat(drain(queue)).isEqualTo(numbers(10));
+    }
+  }
+
+  @Test
+  void anExpiredLetterOfACycleDoesNotExpireAgain() throws Exception {
+    declare("circle", Map.of("x-dead-letter-exchange", ""), List.of());
+    publish("", "circle", new BasicProperties.Builder().expiration("1"), numbers(3));
+    awaitEntry("circle", "dead_letter_cycle", 3);
+
+    quorate.succeed("trash restore circle");
+    assertThat(drain("circle")).isEqualTo(numbers(3));
+  }
+
+  @Test
+  void aLowerTimeToLiveIsUndoneOnlyAfterItsPolicyIsCorrected() throws Exception {
+    setPolicy("aging", "{\"message-ttl\": 86400000}");
+    declare("aging", null, numbers(100));
+    setPolicy("aging", "{\"message-ttl\": 1}");
+    awaitEntry("aging", "new_limit", 100);
+    publish("", "aging", "came under the low limit");
+    awaitCount("aging", 0);
+
+    assertThat(quorate.fail("trash restore aging")).contains("message-ttl=1", "correct its policy");
+    setPolicy("aging", "{\"message-ttl\": 3600000}");
+    quorate.succeed("trash restore aging");
+    assertThat(drain("aging")).isEqualTo(numbers(100));
+  }
+
+  @Test
+  void aNewLengthLimitDestroysOnlyWhatCameUnderIt() throws Exception {
+    declare("capped", null, numbers(3_000));
+    setPolicy("capped", "{\"max-length\": 10}");
+    awaitEntry("capped", "new_limit", 2_990);
+    publish("", "capped", new BasicProperties.Builder(), numbers(30));
+    awaitEntry("capped", "new_limit", 3_000);
+    assertThat(drain("capped")).isEqualTo(numbers(30).subList(20, 30));
+
+    assertThat(quorate.fail("trash restore capped")).contains("max-length=10");
+    quorate.succeed("trash restore capped --to uncapped");
+    assertThat(drain("uncapped")).isEqualTo(numbers(3_000));
+  }
+
+  @Test
+  void aReusedNumberKeepsItsMessage() throws Exception {
+    declare("numbered", null, List.of());
+    var own = new BasicProperties.Builder().headers(Map.of("x-producer", "app", "x-sequence", 1));
+    publish("", "numbered", own, List.of("monday", "tuesday"));
+    awaitEntry("numbered", "number_reused", 1);
+    quorate.succeed("trash restore numbered");
+    assertThat(drain("numbered")).containsExactly("monday", "tuesday");
+
+    declare("repeating", null, List.of());
+    own.headers(Map.of("x-producer", "app", "x-sequence", 1, "x-producer-epoch", 1));
+    publish("", "repeating", own, List.of("once", "once"));
+    awaitEntry("repeating", "repeated", 1);
+  }
+
+  @Test
+  void whatWasAskedForLeavesNoEntry() throws Exception {
+    declare("asked", Map.of("x-max-length", 5), numbers(20));
+    awaitCount("asked", 5);
+    rejectAll("asked", 5);
+    setPolicy("asked", "{\"message-ttl\": 1}");
+    publish("", "asked", "expires");
+    awaitCount("asked", 0);
+
+    declare("unkept", null, numbers(20));
+    setPolicy("unkept", "{\"max-length\": 1, \"trash\": false}");
+    awaitCount("unkept", 1);
+
+    assertThat(entries("asked")).isEmpty();
+    assertThat(entries("unkept")).isEmpty();
+  }
+
+  @Test
+  void waitingDeadLettersOutlastTheirRemnant() throws Exception {
+    declare(
+        "owing",
+        Map.of(
+            "x-dead-letter-exchange", "nowhere",
+            "x-dead-letter-strategy", "at-least-once",
+            "x-overflow", "reject-publish"),
+        numbers(5));
+    rejectAll("owing", 5);
+    channel.queueDelete("owing");
+    String remnant =
+        quorate
+            .succeed("queue list")
+            .lines()
+            .filter(line -> line.contains("amq.deleted-"))
+            .findAny()
+            .orElseThrow()
+            .replaceAll(".*(amq[.]deleted-[0-9]+).*", "$1");
+    quorate.succeed("queue delete " + remnant);
+
+    awaitAsserted(
+        () ->
+            assertThat(entries("owing")).map(NothingDestroyedTest::describe).contains("deleted 5"));
+    quorate.succeed("trash restore owing");
+    assertThat(drain("owing")).isEqualTo(numbers(5));
+  }
+}
