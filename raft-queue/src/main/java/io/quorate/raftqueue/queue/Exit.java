@@ -32,6 +32,7 @@ public enum Exit {
   OVER_LENGTH(Fate.ASKED_FOR, Item.LENGTH_LIMIT),
   RETENTION(Fate.ASKED_FOR, Item.RETENTION),
   REPLACED(Fate.ASKED_FOR, Item.REPLACED),
+  /** The queue knows its key, or the stream its publishing id. */
   DUPLICATE_KEY(Fate.ASKED_FOR, Item.DUPLICATE),
   CANCELLED(Fate.ASKED_FOR, Item.CANCELLED),
   DELETED_FOREVER(Fate.ASKED_FOR, Item.DELETED),

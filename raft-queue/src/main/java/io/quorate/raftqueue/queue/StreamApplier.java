@@ -47,7 +47,7 @@ final class StreamApplier {
     }
     int repeated = repeatedEntries(append, stream);
     if (repeated == append.getEntryCount()) {
-      state.ledger().add(queue.id(), Item.DUPLICATE, append.getRecordCount());
+      state.ledger().add(queue.id(), Exit.DUPLICATE_KEY.item(), append.getRecordCount());
       return Outcome.ACCEPTED;
     }
     BlockEntries skipped = new BlockEntries(append.getEntries(), 0);
@@ -62,7 +62,7 @@ final class StreamApplier {
       return refuse(queue, append);
     }
     int records = (int) (append.getRecordCount() - repeatedRecords);
-    state.ledger().add(queue.id(), Item.DUPLICATE, repeatedRecords);
+    state.ledger().add(queue.id(), Exit.DUPLICATE_KEY.item(), repeatedRecords);
     beforeAppend(stream);
     stream.append(
         append.getEntries().substring(skipped.end()),
