@@ -15,6 +15,7 @@ import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogResult;
+import io.quorate.raftqueue.api.catalog.ChangedPolicies;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
@@ -48,6 +49,7 @@ import io.quorate.raftqueue.api.stats.LocalConsumers;
 import io.quorate.raftqueue.api.stats.MessageCounts;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.api.trash.Trash;
+import io.quorate.raftqueue.catalog.LocalCatalog;
 import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -438,7 +440,7 @@ public final class InMemoryCluster {
               new Class<?>[] {Trash.class},
               (proxy, method, arguments) ->
                   switch (method.getName()) {
-                    case "whyNotKept", "whyNoRoom" -> null;
+                    case "whyNotKept", "whySinglesNotKept", "whyNoRoom" -> null;
                     case "unasked", "unaskedOf" -> List.of();
                     case "entriesOf" -> CompletableFuture.completedFuture(List.of());
                     case "list" ->
@@ -806,6 +808,12 @@ public final class InMemoryCluster {
     @Override
     public List<QueueDefinition> queuesOf(PolicyDefinition policy) {
       return List.of();
+    }
+
+    /** Its queues have no policies. Tests with real nodes cover what a change removes. */
+    @Override
+    public ChangedPolicies policiesAfter(List<? extends CatalogChange> changes) {
+      return new LocalCatalog(queue -> {}).policiesAfter(List.of());
     }
 
     @Override

@@ -57,6 +57,14 @@ public final class Definitions {
   /** How many of the changes that a file needs are made. */
   public record Progress(int done, int total) {}
 
+  /** Learns what an import is about to change, also if it is only a plan. */
+  public interface Watcher {
+    Watcher NONE = changes -> CompletableFuture.completedFuture(null);
+
+    /** The import waits for the result. */
+    CompletableFuture<?> before(List<CatalogChange> changes);
+  }
+
   /** Kinds whose existing definitions are not replaced. */
   private static final Set<Definition.Kind> STAY =
       Set.of(Definition.Kind.EXCHANGES, Definition.Kind.QUEUES, Definition.Kind.BINDINGS);
@@ -138,25 +146,33 @@ public final class Definitions {
    */
   public CompletableFuture<ImportReport> importFrom(
       Reader file, Options options, Consumer<Progress> onProgress) {
+    return importFrom(file, options, onProgress, Watcher.NONE);
+  }
+
+  /** As {@link #importFrom(Reader, Options, Consumer)}. */
+  public CompletableFuture<ImportReport> importFrom(
+      Reader file, Options options, Consumer<Progress> onProgress, Watcher watcher) {
     return broker
         .refreshCatalog()
         .thenApplyAsync(refreshed -> check(file, options), executor)
-        .thenCompose(
+        .thenComposeAsync(
             plan ->
                 options.isPlan()
-                    ? CompletableFuture.completedFuture(plan.report)
-                    : run(plan, options, onProgress));
+                    ? plan.showTo(watcher).thenApply(seen -> plan.report)
+                    : run(plan, options, onProgress, watcher),
+            executor);
   }
 
   private CompletableFuture<ImportReport> run(
-      Plan plan, Options options, Consumer<Progress> onProgress) {
+      Plan plan, Options options, Consumer<Progress> onProgress, Watcher watcher) {
     ImportReport report = plan.report;
     log(report);
     if (!report.refused().isEmpty() && !(options.skipsRefused() && report.canSkipRefused())) {
       LOG.warn("nothing was imported, since a part of the definitions is refused");
       return CompletableFuture.completedFuture(report);
     }
-    return apply(plan.changes, 0, onProgress)
+    return plan.showTo(watcher)
+        .thenCompose(seen -> apply(plan.changes, 0, onProgress))
         .thenApply(
             done -> {
               report.setApplied();
@@ -179,7 +195,12 @@ public final class Definitions {
    *
    * @param changes what is to create or replace, in this order
    */
-  private record Plan(ImportReport report, List<Definition> changes) {}
+  private record Plan(ImportReport report, List<Definition> changes) {
+
+    CompletableFuture<?> showTo(Watcher watcher) {
+      return watcher.before(changes.stream().map(Definition::change).toList());
+    }
+  }
 
   private Plan check(Reader file, Options options) {
     requireVhost(options.vhost());

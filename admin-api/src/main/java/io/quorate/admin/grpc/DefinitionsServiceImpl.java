@@ -11,6 +11,7 @@ import io.quorate.admin.definitions.DefinitionsText;
 import io.quorate.admin.definitions.ImportReport;
 import io.quorate.admin.service.CallMemory;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.service.impact.PolicyImpact;
 import io.quorate.admin.v1.DefinitionsServiceGrpc;
 import io.quorate.admin.v1.ExportDefinitionsRequest;
 import io.quorate.admin.v1.ExportDefinitionsResponse;
@@ -43,6 +44,7 @@ final class DefinitionsServiceImpl implements Methods.Service {
 
   private static final int UPLOAD_SECONDS = 300;
 
+  private final Services services;
   private final Definitions definitions;
   private final long maxBytes;
   private final MemoryBudget memory;
@@ -52,6 +54,7 @@ final class DefinitionsServiceImpl implements Methods.Service {
   private final AtomicBoolean importing = new AtomicBoolean();
 
   DefinitionsServiceImpl(Services services) {
+    this.services = services;
     this.definitions = services.definitions();
     this.maxBytes = CallMemory.maxDefinitionsBytes(services);
     this.executor = services.executor();
@@ -170,6 +173,7 @@ final class DefinitionsServiceImpl implements Methods.Service {
       }
       Consumer<@Nullable Throwable> audit = Authorization.audit();
       Definitions ofCaller = definitions.by(Authorization.user());
+      PolicyImpact impact = new PolicyImpact(services, Authorization.user(), last.getPlan());
       CompletableFuture<ImportReport> result =
           CompletableFuture.supplyAsync(
                   () -> DefinitionsText.decode(file.toByteString().toByteArray()), executor)
@@ -181,16 +185,22 @@ final class DefinitionsServiceImpl implements Methods.Service {
                               last.hasVhost() ? last.getVhost() : null,
                               last.getPlan(),
                               last.getSkipRefused()),
-                          made -> progress = made));
+                          made -> progress = made,
+                          impact));
       result.whenComplete(
           (report, failure) -> {
             importing.set(false);
             audit.accept(failure);
           });
-      respond(result);
+      respond(
+          result.thenCompose(
+              report ->
+                  impact
+                      .after()
+                      .thenApply(found -> toMessage(report).toBuilder().setImpact(found).build())));
     }
 
-    private void respond(CompletableFuture<ImportReport> result) {
+    private void respond(CompletableFuture<io.quorate.admin.v1.ImportReport> result) {
       result
           .thenApply(Optional::of)
           .completeOnTimeout(Optional.empty(), IDLE_SECONDS, TimeUnit.SECONDS)
@@ -206,9 +216,7 @@ final class DefinitionsServiceImpl implements Methods.Service {
                   respond(result);
                 } else {
                   observer.onNext(
-                      ImportDefinitionsResponse.newBuilder()
-                          .setReport(toMessage(report.get()))
-                          .build());
+                      ImportDefinitionsResponse.newBuilder().setReport(report.get()).build());
                   observer.onCompleted();
                 }
               },
@@ -217,7 +225,8 @@ final class DefinitionsServiceImpl implements Methods.Service {
   }
 
   static io.quorate.admin.v1.ImportReport toMessage(ImportReport report) {
-    var message = Protos.fill(report, io.quorate.admin.v1.ImportReport.newBuilder(), "counts");
+    var message =
+        Protos.fill(report, io.quorate.admin.v1.ImportReport.newBuilder(), "counts", "impact");
     report
         .counts()
         .forEach(

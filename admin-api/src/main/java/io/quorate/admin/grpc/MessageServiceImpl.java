@@ -162,17 +162,20 @@ final class MessageServiceImpl implements Methods.Service {
       RepairMessagesRequest request, Call call) {
     requireQueue(request.getQueue());
     String vhost = Replies.vhost(request.getVhost());
+    QueueRepairs repairs =
+        new QueueRepairs(services, call.asClient(vhost), vhost, request.getQueue());
+    Repair.Action action = action(request.getAction());
     Repair repair =
         new Repair(
-            action(request.getAction()),
+            action,
             request.getTo(),
             request.getPositionsList(),
             request.getAll(),
             request.getFromPosition(),
             request.getLastPosition(),
-            request.getPlan());
-    return new QueueRepairs(services, call.asClient(vhost), vhost, request.getQueue())
-        .repair(repair, isAwaited(call));
+            request.getPlan(),
+            repairs.deletion(action, request.getDeletionMs(), request.getForever()));
+    return repairs.repair(repair, isAwaited(call), call.statsMs());
   }
 
   private static Repair.Action action(RepairAction action) {

@@ -6,6 +6,7 @@ import io.quorate.admin.Protos;
 import io.quorate.admin.grpc.Replies.Call;
 import io.quorate.admin.service.PolicyChanges;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.service.impact.PolicyImpact;
 import io.quorate.admin.v1.DeletePolicyRequest;
 import io.quorate.admin.v1.DeletePolicyResponse;
 import io.quorate.admin.v1.ListPoliciesResponse;
@@ -54,11 +55,12 @@ final class PolicyServiceImpl implements Methods.Service {
 
   private CompletableFuture<SetPolicyResponse> setPolicy(SetPolicyRequest request, Call call) {
     PolicyDefinition policy = toDefinition(request.getPolicy());
-    return policies
-        .put(call.user(), policy, request.getPlan())
+    return new PolicyImpact(services, call.user(), call.callMs(), request.getPlan())
+        .put(policy)
         .thenApplyAsync(
-            done ->
+            impact ->
                 SetPolicyResponse.newBuilder()
+                    .setImpact(impact)
                     .setQueues(broker.catalog().queuesOf(policy).size())
                     .addAllWarnings(new UnusedSettings(broker.catalog()).warningsOf(policy))
                     .build(),
@@ -74,14 +76,9 @@ final class PolicyServiceImpl implements Methods.Service {
         .thenApplyAsync(refreshed -> describe(vhost, request), services.executor())
         .thenCompose(
             response ->
-                policies
-                    .delete(
-                        call.user(),
-                        vhost,
-                        request.getName(),
-                        request.getOperator(),
-                        request.getPlan())
-                    .thenApply(done -> response));
+                new PolicyImpact(services, call.user(), call.callMs(), request.getPlan())
+                    .delete(vhost, request.getName(), request.getOperator())
+                    .thenApply(impact -> response.toBuilder().setImpact(impact).build()));
   }
 
   private DeletePolicyResponse describe(String vhost, DeletePolicyRequest request) {

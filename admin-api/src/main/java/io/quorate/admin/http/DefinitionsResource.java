@@ -6,6 +6,8 @@ import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.CallMemory;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.service.impact.PolicyImpact;
+import io.quorate.admin.v1.ChangeImpact;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
@@ -14,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Export and import of definitions, in RabbitMQ's format. */
 record DefinitionsResource(Services services) implements Routes.Resource {
@@ -50,7 +53,8 @@ record DefinitionsResource(Services services) implements Routes.Resource {
       Map<String, ImportReport.Counts> counts,
       List<String> changed,
       List<String> refused,
-      List<String> warnings) {}
+      List<String> warnings,
+      @Nullable ChangeImpact impact) {}
 
   /** Older scripts use it, and RabbitMQ still serves it. */
   private static final String FORMER_PATH = "/all-configuration";
@@ -86,7 +90,7 @@ record DefinitionsResource(Services services) implements Routes.Resource {
             path,
             Operation.IMPORT_DEFINITIONS,
             summary + "; with dry_run only says what would happen")
-        .query("dry_run boolean", "skip_refused boolean")
+        .query("dry_run boolean", "skip_refused boolean", TrashResource.OFFER_UNDO)
         .body(FIELDS.stream().map(field -> field.replace("?", "") + "?").toArray(String[]::new))
         .reply(Map.of(204, Schema.NONE, 200, Schema.of(ImportReportView.class)), this::put);
   }
@@ -121,20 +125,33 @@ record DefinitionsResource(Services services) implements Routes.Resource {
   private CompletableFuture<Reply> put(Call call) {
     String vhost = call.path().get("vhost");
     boolean isPlan = call.flag("dry_run");
+    boolean wantsReport = isPlan || call.flag("offer-undo");
+    PolicyImpact impact = new PolicyImpact(services, call.user(), isPlan);
     return services
         .definitions()
         .by(call.user())
         .importFrom(
             new StringReader(
                 CallMemory.requireFewDefinitions(call.text(), services.broker().memory())),
-            new Definitions.Options(vhost, isPlan, call.flag("skip_refused")))
-        .thenApply(report -> isPlan ? Reply.ok(describe(report)) : applied(report));
+            new Definitions.Options(vhost, isPlan, call.flag("skip_refused")),
+            progress -> {},
+            wantsReport ? impact : Definitions.Watcher.NONE)
+        .thenCompose(
+            report ->
+                wantsReport && (isPlan || report.isApplied())
+                    ? impact.after().thenApply(found -> Reply.ok(describe(report, found)))
+                    : CompletableFuture.completedFuture(applied(report)));
   }
 
-  static ImportReportView describe(ImportReport report) {
+  static ImportReportView describe(ImportReport report, @Nullable ChangeImpact impact) {
 
     return new ImportReportView(
-        report.isApplied(), report.counts(), report.changed(), report.refused(), report.warnings());
+        report.isApplied(),
+        report.counts(),
+        report.changed(),
+        report.refused(),
+        report.warnings(),
+        impact);
   }
 
   private static Reply applied(ImportReport report) {

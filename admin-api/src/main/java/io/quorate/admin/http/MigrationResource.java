@@ -75,7 +75,7 @@ record MigrationResource(MigrationControl control) implements Routes.Resource {
                     "nothing was started; refused: " + String.join("; ", reasons));
               }
               return new MigrationStartView(
-                  DefinitionsResource.describe(started.report()),
+                  DefinitionsResource.describe(started.report(), null),
                   started.warnings(),
                   started.harms());
             });

@@ -7,6 +7,8 @@ import io.quorate.admin.definitions.PolicyItem;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.PolicyChanges;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.service.impact.PolicyImpact;
+import io.quorate.admin.v1.ChangeImpact;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.system.PlainText;
 import java.util.List;
@@ -57,6 +59,25 @@ record PolicyResource(Services services, boolean isOperator) implements Routes.R
         .body("pattern string", "definition object", "priority integer?", "apply-to string?")
         .created(this::put);
     routes.delete(one, delete, "deletes one of the " + name).done(this::delete);
+    routes
+        .put("/quorate/v1" + one, set, "sets one of the " + name + ", and says what that removes")
+        .query("dry_run boolean")
+        .body("pattern string", "definition object", "priority integer?", "apply-to string?")
+        .oneLater(
+            ChangeImpact.class,
+            call -> impactOf(call).put(toPolicy(call, call.path("policy"), definitionIn(call))));
+    routes
+        .delete(
+            "/quorate/v1" + one,
+            delete,
+            "deletes one of the " + name + ", and says what that removes")
+        .query("dry_run boolean")
+        .oneLater(
+            ChangeImpact.class,
+            call ->
+                findToDelete(call)
+                    .thenCompose(
+                        found -> impactOf(call).delete(found.vhost(), found.name(), isOperator)));
   }
 
   private List<PolicyView> list(Call call) {
@@ -76,27 +97,42 @@ record PolicyResource(Services services, boolean isOperator) implements Routes.R
     return new PolicyView(policy.vhost(), policy.name(), Rule.of(policy));
   }
 
+  private PolicyImpact impactOf(Call call) {
+    return new PolicyImpact(services, call.user(), call.flag("dry_run"));
+  }
+
   private CompletableFuture<Boolean> put(Call call) {
+    return put(call, call.path("policy"), definitionIn(call));
+  }
+
+  private JsonItem definitionIn(Call call) {
     PolicyChanges.requireRight(call.user(), call.vhost(), isOperator);
     JsonItem body = call.body();
     if (!body.json().has("definition")) {
       throw HttpError.badRequest("'definition' is missing: expected an object");
     }
-    return put(call, call.path("policy"), body);
+    return body;
+  }
+
+  private PolicyDefinition toPolicy(Call call, String name, JsonItem item) {
+    return new PolicyItem(item, warning -> LOG.warn("{}", PlainText.printable(warning)))
+        .toPolicy(call.vhost(), name, isOperator);
   }
 
   /** Completes with whether the policy is new. */
   CompletableFuture<Boolean> put(Call call, String name, JsonItem item) {
     boolean isNew = services.policies().find(call.vhost(), name, isOperator) == null;
-    PolicyDefinition policy =
-        new PolicyItem(item, warning -> LOG.warn("{}", PlainText.printable(warning)))
-            .toPolicy(call.vhost(), name, isOperator);
+    PolicyDefinition policy = toPolicy(call, name, item);
     return services.policies().put(call.user(), policy, false).thenApply(done -> isNew);
   }
 
-  private CompletableFuture<?> delete(Call call) {
+  private CompletableFuture<PolicyDefinition> findToDelete(Call call) {
     PolicyChanges.requireRight(call.user(), call.vhost(), isOperator); // before a 404
-    return find(call)
+    return find(call);
+  }
+
+  private CompletableFuture<?> delete(Call call) {
+    return findToDelete(call)
         .thenCompose(
             one ->
                 services

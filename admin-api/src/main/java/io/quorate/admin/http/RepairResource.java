@@ -24,7 +24,12 @@ record RepairResource(Services services) implements Routes.Resource {
             Operation.PAUSE_QUEUE,
             "lets a paused queue deliver again")
         .done(call -> repairs(call).setPaused(false));
-    add(routes, Repair.Action.DELETE, "deletes ready and delayed messages");
+    add(
+        routes,
+        Repair.Action.DELETE,
+        "deletes ready and delayed messages",
+        "forever boolean?",
+        "deletion_ms integer?");
     add(routes, Repair.Action.MOVE, "moves ready and delayed messages to a queue", "to string");
     add(routes, Repair.Action.RETRY, "moves dead letters to the queues that have dropped them");
   }
@@ -43,6 +48,7 @@ record RepairResource(Services services) implements Routes.Resource {
 
   private CompletableFuture<RepairView> repair(Call call, Repair.Action action) {
     JsonItem body = call.body();
+    QueueRepairs repairs = repairs(call);
     Repair repair =
         new Repair(
             action,
@@ -51,8 +57,10 @@ record RepairResource(Services services) implements Routes.Resource {
             body.flag("all", false),
             body.longInteger("from_position", 0),
             body.longInteger("last_position", 0),
-            body.flag("plan", false));
-    return repairs(call).repair(repair, call.isAwaited());
+            body.flag("plan", false),
+            repairs.deletion(
+                action, body.longInteger("deletion_ms", 0), body.flag("forever", false)));
+    return repairs.repair(repair, call.isAwaited(), call.statsMs());
   }
 
   private static List<Long> positions(JsonItem body) {

@@ -1,6 +1,7 @@
 package io.quorate.admin.service;
 
 import io.quorate.admin.Json;
+import io.quorate.admin.v1.UndoOffer;
 import io.quorate.raftqueue.api.access.AuditLog;
 import io.quorate.raftqueue.api.access.ExclusiveAccess;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
@@ -8,6 +9,7 @@ import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.message.Commit;
 import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.api.message.Repair;
 import java.util.List;
@@ -31,10 +33,15 @@ public record QueueRepairs(Services services, UserDefinition user, String vhost,
       @Json.Only({"position", "reason", "text"}) List<Repair.Skipped> skipped,
       long skippedTotal,
       @Nullable Long nextPosition,
-      long lastPosition) {}
+      long lastPosition,
+      long deletionMs,
+      UndoOffer undo) {}
 
   /** After this time a call tells where to continue, so that its caller sees progress. */
   private static final long CALL_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  /** By so much the clock of the node that has begun a deletion may be ahead. */
+  private static final long MAX_SKEW_MS = TimeUnit.MINUTES.toMillis(10);
 
   /** Completes when each later leader of the queue knows it. */
   public CompletableFuture<?> setPaused(boolean isPaused) {
@@ -58,11 +65,30 @@ public record QueueRepairs(Services services, UserDefinition user, String vhost,
   }
 
   /**
+   * The deletion that a call begins or continues; null if the call asks for none.
+   *
+   * @param beganMs 0 in the first call
+   */
+  public Commit.@Nullable Deletion deletion(Repair.Action action, long beganMs, boolean isForever) {
+    long nowMs = System.currentTimeMillis();
+    if (beganMs < 0 || beganMs > nowMs + MAX_SKEW_MS) { // its entry would outstay the retention
+      throw new RefusedException(
+          Reason.COMMAND_INVALID,
+          "invalid deletion_ms: expected 0 or that of an earlier reply, got " + beganMs);
+    }
+    return action == Repair.Action.DELETE || beganMs != 0 || isForever
+        ? new Commit.Deletion(user.name(), beganMs == 0 ? nowMs : beganMs, isForever)
+        : null;
+  }
+
+  /**
    * Deletes, moves or retries messages, for some seconds.
    *
    * @param isAwaited whether the caller can still receive the result
+   * @param waitMs for the answers that tell whether a deletion can be undone
    */
-  public CompletableFuture<RepairView> repair(Repair repair, BooleanSupplier isAwaited) {
+  public CompletableFuture<RepairView> repair(
+      Repair repair, BooleanSupplier isAwaited, long waitMs) {
     services.access(user, vhost).readQueue(name);
     long endNanos = System.nanoTime() + CALL_NANOS;
     BooleanSupplier hasTime = () -> isAwaited.getAsBoolean() && System.nanoTime() - endNanos < 0;
@@ -72,18 +98,26 @@ public record QueueRepairs(Services services, UserDefinition user, String vhost,
                 services
                     .messages()
                     .repair(user, queue, repair, hasTime)
-                    .whenComplete((result, failure) -> auditFailure(repair, failure)))
+                    .whenComplete((result, failure) -> auditFailure(repair, failure))
+                    .thenCompose(result -> report(queue, repair, result, waitMs)));
+  }
+
+  private CompletableFuture<RepairView> report(
+      QueueDefinition queue, Repair repair, Repair.Result result, long waitMs) {
+    audit(repair, result);
+    Commit.Deletion deletion = repair.deletion();
+    return DeletionUndo.of(services.broker(), queue, repair, result.messages(), waitMs)
         .thenApply(
-            result -> {
-              audit(repair, result);
-              return new RepairView(
-                  result.messages(),
-                  result.targets(),
-                  result.skipped(),
-                  result.skippedTotal(),
-                  result.next() == 0 ? null : result.next(),
-                  result.last());
-            });
+            undo ->
+                new RepairView(
+                    result.messages(),
+                    result.targets(),
+                    result.skipped(),
+                    result.skippedTotal(),
+                    result.next() == 0 ? null : result.next(),
+                    result.last(),
+                    deletion == null ? 0 : deletion.timeMs(),
+                    undo));
   }
 
   /** The line of the call has only what was asked for. */

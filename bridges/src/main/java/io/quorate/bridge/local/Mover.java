@@ -147,7 +147,8 @@ public final class Mover implements Work {
             true,
             0,
             Math.max(0, choice.lastPosition()),
-            false);
+            false,
+            null);
     long limit = spec.options().limit();
     return new QueueRepair(context.broker(), intake, copier, source, all, context::post)
         .ofReady(limit < 0 ? Long.MAX_VALUE : limit);

@@ -6,6 +6,7 @@ import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogResult;
+import io.quorate.raftqueue.api.catalog.ChangedPolicies;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.NameRange;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
@@ -624,17 +625,38 @@ public final class LocalCatalog implements Catalog {
 
   @Override
   public PolicyChoice choiceAmong(List<PolicyDefinition> definitions) {
-    Policies policies = Policies.of(definitions);
-    return new PolicyChoice() {
-      @Override
-      public @Nullable PolicyDefinition policy(QueueDefinition queue, boolean operator) {
-        return policies.find(queue, operator);
-      }
+    return new Choice(Policies.of(definitions));
+  }
 
-      @Override
-      public @Nullable PolicyDefinition policy(ExchangeDefinition exchange) {
-        return policies.find(exchange);
+  @Override
+  public ChangedPolicies policiesAfter(List<? extends CatalogChange> changes) {
+    Policies policies = state.policies();
+    for (CatalogChange change : changes) {
+      if (change instanceof CatalogChange.PutPolicy put) {
+        policies = policies.with(put.policy());
+      } else if (change instanceof CatalogChange.DeletePolicy delete) {
+        policies = policies.without(delete.vhost(), delete.name(), delete.operator());
+      } else if (change instanceof CatalogChange.PutVhost put) {
+        policies = policies.withRetryCounts(put.vhost().name(), put.vhost().retryCounts());
       }
-    };
+    }
+    return new Choice(policies);
+  }
+
+  private record Choice(Policies policies) implements ChangedPolicies {
+    @Override
+    public @Nullable PolicyDefinition policy(QueueDefinition queue, boolean operator) {
+      return policies.find(queue, operator);
+    }
+
+    @Override
+    public @Nullable PolicyDefinition policy(ExchangeDefinition exchange) {
+      return policies.find(exchange);
+    }
+
+    @Override
+    public QueueSettings settings(QueueDefinition queue) {
+      return policies.settings(queue);
+    }
   }
 }

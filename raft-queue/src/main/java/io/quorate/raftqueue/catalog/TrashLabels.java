@@ -15,6 +15,7 @@ import io.quorate.raftqueue.catalog.routing.QueueDestination;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BiFunction;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,15 @@ public final class TrashLabels {
 
   /** Why the messages of a queue do not go to the trash; null if they do. */
   public @Nullable String whyNotKept(QueueDefinition queue) {
+    return whyNotKept(queue, catalog::policy);
+  }
+
+  /**
+   * @param policies gives the policy of a queue, or with true its operator policy
+   */
+  public @Nullable String whyNotKept(
+      QueueDefinition queue,
+      BiFunction<QueueDefinition, Boolean, @Nullable PolicyDefinition> policies) {
     if (clockMs == null) {
       return "the trash is off";
     } else if (!queue.ref().replicated()) {
@@ -49,7 +59,7 @@ public final class TrashLabels {
       return "the trash keeps no queue of the broker itself";
     }
     QueueDefinition owner = catalog.read(state -> Tombstones.ownerOf(queue, state));
-    return isOff(catalog.policy(owner, false)) || isOff(catalog.policy(owner, true))
+    return isOff(policies.apply(owner, false)) || isOff(policies.apply(owner, true))
         ? "a policy turns the trash off for this queue"
         : null;
   }

@@ -3,6 +3,8 @@ package io.quorate.raftqueue.client;
 import io.quorate.link.v1.DeleteRequest;
 import io.quorate.link.v1.Empty;
 import io.quorate.link.v1.PeekRequest;
+import io.quorate.link.v1.RemovalCount;
+import io.quorate.link.v1.RemovalCounts;
 import io.quorate.link.v1.Reply;
 import io.quorate.link.v1.Request;
 import io.quorate.link.v1.Room;
@@ -264,6 +266,14 @@ public final class QueueRequests {
     return sender
         .apply(new QueueRef(0, shard), Request.newBuilder().setTrash(query))
         .thenApply(Reply::getTrash);
+  }
+
+  /** Continues these counts; completes with the first ones, as far as they have come. */
+  public CompletableFuture<List<RemovalCount>> countRemovals(int shard, List<RemovalCount> counts) {
+    RemovalCounts.Builder query = RemovalCounts.newBuilder().addAllQueues(counts);
+    return sender
+        .apply(new QueueRef(0, shard), Request.newBuilder().setRemovals(query))
+        .thenApply(reply -> reply.getRemovals().getQueuesList());
   }
 
   /** The highest number that a queue has taken of a producer; 0 without one. */

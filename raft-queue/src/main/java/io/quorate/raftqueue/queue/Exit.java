@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.catalog.DropLimits;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.queue.Ledger.Item;
 import io.quorate.raftqueue.queue.storage.Column;
+import io.quorate.raftqueue.queue.storage.QueueMessages;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -123,12 +124,13 @@ public enum Exit {
     return producer.getEpoch() == 0 && producer.getFloor() == 0 ? NUMBER_REUSED : REPEATED;
   }
 
-  /** Of a message that a drop names. */
-  static Exit of(Removal removal, QueueState queue, long position, long nowMs) {
+  /** Of a message that a drop names, if its queue has had these limits. */
+  public static Exit of(
+      Removal removal, QueueMessages messages, LimitHistory limits, long position, long nowMs) {
     return switch (removal) {
-      case EXPIRED -> isEarly(queue, position, nowMs) ? EXPIRED_BY_NEW_LIMIT : EXPIRED;
+      case EXPIRED -> isEarly(messages, limits, position, nowMs) ? EXPIRED_BY_NEW_LIMIT : EXPIRED;
       case OVER_LENGTH, REFUSED ->
-          queue.limits().newFor(position).limitsLength() ? OVER_NEW_LIMIT : OVER_LENGTH;
+          limits.newFor(position).limitsLength() ? OVER_NEW_LIMIT : OVER_LENGTH;
       case DELIVERY_LIMIT -> DELIVERY_LIMIT;
       case REJECTED -> REJECTED;
       case REPLACED -> REPLACED;
@@ -137,13 +139,14 @@ public enum Exit {
   }
 
   /** Whether a message would still have time under the times to live with which it came. */
-  private static boolean isEarly(QueueState queue, long position, long nowMs) {
-    if (queue.limits().newFor(position).messageTtl() == QueueSettings.UNLIMITED) {
+  private static boolean isEarly(
+      QueueMessages messages, LimitHistory limits, long position, long nowMs) {
+    if (limits.newFor(position).messageTtl() == QueueSettings.UNLIMITED) {
       return false;
     }
-    DropLimits former = queue.limits().at(position);
-    long fromMs = queue.messages().value(Column.TTL_FROM, position);
-    long ownEndMs = queue.messages().value(Column.EXPIRES_AT, position);
+    DropLimits former = limits.at(position);
+    long fromMs = messages.value(Column.TTL_FROM, position);
+    long ownEndMs = messages.value(Column.EXPIRES_AT, position);
     return fromMs != 0
         && nowMs - fromMs < former.messageTtl()
         && (ownEndMs == 0 || nowMs < ownEndMs);

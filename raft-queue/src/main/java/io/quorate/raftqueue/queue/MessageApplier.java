@@ -368,7 +368,10 @@ final class MessageApplier {
     Removal removal = Removal.of(drop);
     boolean isWithoutAck = isForHistory && drop.getWithoutAck() && state.level() >= Release.LEVEL_4;
     for (long position : drop.getPositionsList()) {
-      Exit exit = isWithoutAck ? Exit.AUTO_ACKED : Exit.of(removal, queue, position, timeMs);
+      Exit exit =
+          isWithoutAck
+              ? Exit.AUTO_ACKED
+              : Exit.of(removal, queue.messages(), queue.limits(), position, timeMs);
       boolean there =
           drop.getDeadLetter()
               ? queue.messages().has(position) && !queue.messages().isDeadLetter(position)

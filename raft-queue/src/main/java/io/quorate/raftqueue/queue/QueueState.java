@@ -269,9 +269,14 @@ public final class QueueState {
     return limits;
   }
 
-  void setLimits(SetLimits set) {
+  /** The {@link #limits} as they would be after this operation. */
+  public LimitHistory limitsAfter(SetLimits set) {
     long first = stream == null ? messages.firstFrom(0) : stream.firstOffset() + 1;
-    limits = limits.with(set, first < 0 ? nextPosition() : first, nextPosition());
+    return limits.with(set, first < 0 ? nextPosition() : first, nextPosition());
+  }
+
+  void setLimits(SetLimits set) {
+    limits = limitsAfter(set);
     onRulesChanged();
   }
 

@@ -14,6 +14,14 @@ public record Surplus(Segment segment, long bytes, long upToMs) {
    */
   public record Split(Segment head, Segment rest) {}
 
+  /** Its part of the segment, from 0 to 1, if the blocks are alike and came at an even pace. */
+  public double share() {
+    long spanMs = Math.max(1, segment.lastTimeMs() - segment.firstTimeMs());
+    double byAge =
+        upToMs < segment.firstTimeMs() ? 0 : (double) (upToMs - segment.firstTimeMs() + 1) / spanMs;
+    return Math.min(1, Math.max(byAge, (double) bytes / segment.bytes()));
+  }
+
   /** Whether these first blocks of the segment may go. The last block goes only with its file. */
   public boolean covers(Segment head) {
     return head.firstOffset() == segment.firstOffset()

@@ -151,8 +151,8 @@ class CommitTest {
     List<Commit.Withdrawal> acks =
         hasAcks
             ? List.of(
-                new Commit.Withdrawal(home, List.of(1L, 2L), Commit.Deletion.UNNAMED),
-                new Commit.Withdrawal(source, List.of(1L), Commit.Deletion.UNNAMED))
+                new Commit.Withdrawal(home, List.of(1L, 2L), new Commit.Deletion(null, 0, false)),
+                new Commit.Withdrawal(source, List.of(1L), new Commit.Deletion(null, 0, false)))
             : List.of();
     Commit.Publish small = publish(target, 1);
     List<Commit.Publish> messages = new ArrayList<>(List.of(publish(home, 4 << 20)));

@@ -347,9 +347,7 @@ public final class QueueRepair {
           intake.commit(
               messages,
               List.of(),
-              List.of(
-                  new Commit.Withdrawal(
-                      source.ref(), positions, copies.isEmpty() ? Commit.Deletion.UNNAMED : null)));
+              List.of(new Commit.Withdrawal(source.ref(), positions, repair.deletion())));
     }
     return committed.thenRunAsync(
         () -> {

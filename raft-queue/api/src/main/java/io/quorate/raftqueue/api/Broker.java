@@ -6,6 +6,7 @@ import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogResult;
 import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.login.Login;
@@ -29,6 +30,7 @@ import io.quorate.raftqueue.api.records.MessageRecords;
 import io.quorate.raftqueue.api.stats.LocalConsumers;
 import io.quorate.raftqueue.api.stats.MessageCounts;
 import io.quorate.raftqueue.api.stats.QueueStats;
+import io.quorate.raftqueue.api.stats.RemovalForecast;
 import io.quorate.raftqueue.api.trash.Trash;
 import java.util.List;
 import java.util.Map;
@@ -241,6 +243,18 @@ public interface Broker {
    * Without deleted queues and those that are between two shards.
    */
   default CompletableFuture<Map<Long, QueueStats>> stats(int shard, List<Long> queues) {
+    return CompletableFuture.completedFuture(Map.of());
+  }
+
+  /**
+   * Has the leaders count what other settings would remove from queues. Never fails. The result is
+   * by the id of the queue, and lacks those that were not counted.
+   *
+   * @param replyMs after which a silent leader is given up
+   * @param totalMs after which the count ends
+   */
+  default CompletableFuture<Map<Long, RemovalForecast>> forecastRemovals(
+      Map<QueueRef, QueueSettings> settings, long replyMs, long totalMs) {
     return CompletableFuture.completedFuture(Map.of());
   }
 

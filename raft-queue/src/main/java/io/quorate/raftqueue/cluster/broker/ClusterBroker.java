@@ -19,6 +19,7 @@ import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.Remnant;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.login.Login;
@@ -43,6 +44,7 @@ import io.quorate.raftqueue.api.records.MessageRecords;
 import io.quorate.raftqueue.api.stats.LocalConsumers;
 import io.quorate.raftqueue.api.stats.MessageCounts;
 import io.quorate.raftqueue.api.stats.QueueStats;
+import io.quorate.raftqueue.api.stats.RemovalForecast;
 import io.quorate.raftqueue.api.trash.Trash;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.client.JoinedCompletion;
@@ -398,6 +400,14 @@ public final class ClusterBroker implements Broker {
   public CompletableFuture<Map<Long, QueueStats>> stats(int shard, List<Long> queues) {
     return request(new QueueRef(0, shard), client -> client.requests().stats(shard, queues))
         .thenCompose(found -> MovedStatistics.addTo(found, shard, queues, this));
+  }
+
+  @Override
+  public CompletableFuture<Map<Long, RemovalForecast>> forecastRemovals(
+      Map<QueueRef, QueueSettings> settings, long replyMs, long totalMs) {
+    return catalog().membership().level() < Release.LEVEL_5
+        ? CompletableFuture.completedFuture(Map.of())
+        : new RemovalForecasts(clients, replyMs, totalMs).run(settings);
   }
 
   @Override

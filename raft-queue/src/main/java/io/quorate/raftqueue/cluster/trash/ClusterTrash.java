@@ -13,6 +13,7 @@ import io.quorate.log.v1.TrashSummary;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.SavedPart;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.catalog.PolicyChoice;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.SavedQueue;
 import io.quorate.raftqueue.api.cluster.Release;
@@ -225,6 +226,13 @@ public final class ClusterTrash implements Trash, AutoCloseable {
   @Override
   public @Nullable String whyNotKept(QueueDefinition queue) {
     return labels.whyNotKept(queue);
+  }
+
+  @Override
+  public @Nullable String whySinglesNotKept(QueueDefinition queue, PolicyChoice policies) {
+    return node.catalog().membership().level() < Release.LEVEL_5
+        ? "the upgrade of the cluster is not finished"
+        : labels.whyNotKept(queue, policies::policy);
   }
 
   @Override

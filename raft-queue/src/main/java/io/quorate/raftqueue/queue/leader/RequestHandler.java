@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.leader;
 
+import io.quorate.link.v1.RemovalCounts;
 import io.quorate.link.v1.Reply;
 import io.quorate.link.v1.Request;
 import io.quorate.link.v1.StatsReply;
@@ -103,6 +104,9 @@ final class RequestHandler {
               .setTrash(TrashQueries.answer(context.state().trash(), request.getTrash())));
       return true;
     }
+    if (request.hasRemovals()) {
+      return countRemovals(frontend, request.getId(), request.getRemovals());
+    }
     if (request.hasForwarded()) {
       queues.whenForwarded(queueId, () -> frontend.confirm(request.getId()));
       return true;
@@ -168,6 +172,20 @@ final class RequestHandler {
         queueIds.isEmpty()
             ? ShardStatistics.totals(queues, context, request.getBusiest())
             : ShardStatistics.of(queues, definitions, queueIds));
+    return true;
+  }
+
+  /** A new leader does not know yet which messages the consumers have. */
+  private boolean countRemovals(FrontendSession frontend, long requestId, RemovalCounts query) {
+    if (!queues.isDelivering()
+        || query.getQueuesList().stream()
+            .anyMatch(count -> count.getQueueId() > definitions.lastQueueId())) {
+      return false;
+    }
+    frontend.reply(
+        Reply.newBuilder()
+            .setId(requestId)
+            .setRemovals(RemovalQueries.answer(queues, context, query)));
     return true;
   }
 

@@ -11,6 +11,7 @@ import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.cli.text.Terminal;
 import io.quorate.raftqueue.system.PlainText;
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -18,6 +19,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -121,7 +123,7 @@ public abstract class RootCommand {
       Function<T, String> done,
       Function<T, @Nullable String> undo) {
     try (AdminClient client = connect()) {
-      if (options.plan || (!options.yes && terminal.isPresent())) {
+      if (options.plan || wouldAsk(options)) {
         T plan = client.call(method, request.apply(true));
         String lost = loss.apply(plan);
         if (options.plan) {
@@ -145,14 +147,32 @@ public abstract class RootCommand {
 
   /** Asks, if there is a terminal, and ends the command unless the user agrees. */
   public void confirm(Deletion options, String effect) {
-    if (!options.yes && terminal.isPresent() && !isConfirmed(effect)) {
+    confirm(options, List.of(), effect);
+  }
+
+  /**
+   * @param details the lines that the question shows below the effect
+   */
+  public void confirm(Deletion options, List<String> details, String effect) {
+    if (wouldAsk(options) && !isConfirmed(details, effect)) {
       throw AdminException.failed("nothing has changed");
     }
   }
 
-  private boolean isConfirmed(String loss) {
+  /** Whether {@link #confirm} asks, so that a command needs the plan of its change first. */
+  public boolean wouldAsk(Deletion options) {
+    return !options.plan && !options.yes && terminal.isPresent();
+  }
+
+  private boolean isConfirmed(List<String> details, String loss) {
+    String end =
+        details.isEmpty()
+            ? ". "
+            : details.stream()
+                .map(PlainText::printable)
+                .collect(Collectors.joining("\n", ":\n", "\n"));
     String answer =
-        terminal.ask(PlainText.printable("This will " + loss + ". Continue? [y/N] "), false);
+        terminal.ask(PlainText.printable("This will " + loss) + end + "Continue? [y/N] ", false);
     return answer != null && Set.of("y", "yes").contains(answer.strip().toLowerCase(Locale.ROOT));
   }
 

@@ -8,9 +8,9 @@ import io.quorate.admin.cli.client.AdminException;
 import io.quorate.admin.cli.client.ExitCodes;
 import io.quorate.admin.cli.client.Uploads;
 import io.quorate.admin.cli.command.CommandGroup;
+import io.quorate.admin.cli.command.Deletion;
 import io.quorate.admin.cli.command.PrivateFile;
 import io.quorate.admin.cli.text.Table;
-import io.quorate.admin.cli.text.Words;
 import io.quorate.admin.v1.DefinitionsServiceGrpc;
 import io.quorate.admin.v1.ExportDefinitionsRequest;
 import io.quorate.admin.v1.ExportDefinitionsResponse;
@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -103,7 +104,8 @@ public final class DefinitionsCommand extends CommandGroup {
         "Create and replace what a file has. It can be an export of RabbitMQ.",
         "",
         "The whole file is checked first. If something in it is refused, nothing changes. Nothing"
-            + " is deleted; existing exchanges, queues and bindings stay as they are."
+            + " is deleted; existing exchanges, queues and bindings stay as they are. If its policies"
+            + " remove waiting messages, the command counts them and asks first."
       },
       footer = {
         "  quorate definitions import rabbitmq.json --plan",
@@ -116,7 +118,7 @@ public final class DefinitionsCommand extends CommandGroup {
               paramLabel = "NAME",
               description = {VHOST, "Needed for a file of a single virtual host."})
           @Nullable String vhost,
-      @Option(names = "--plan", description = Words.PLAN) boolean plan,
+      @Mixin Deletion change,
       @Option(
               names = "--skip-refused",
               description =
@@ -129,25 +131,41 @@ public final class DefinitionsCommand extends CommandGroup {
       throw AdminException.failed("cannot read the definitions: " + e.getMessage());
     }
     ImportDefinitionsRequest.Builder options =
-        ImportDefinitionsRequest.newBuilder().setPlan(plan).setSkipRefused(skipRefused);
+        ImportDefinitionsRequest.newBuilder().setSkipRefused(skipRefused);
     if (vhost != null) {
       options.setVhost(vhost);
     }
     ImportReport report;
     try (AdminClient client = root.connect()) {
-      report =
-          client.stream(
-              (channel, ms) ->
-                  send(channel, ms, content, options.build(), spec.commandLine().getErr()));
-    } catch (AdminException e) {
-      throw e.exitCode() == ExitCodes.FAILED ? AdminException.failed(file + ": " + e.text()) : e;
+      if (root.wouldAsk(change)) {
+        ImportReport plan = upload(client, file, content, options.setPlan(true).build());
+        if (plan.getRefusedCount() == 0 || skipRefused) {
+          ImpactLines.confirm(root, change, plan.getImpact());
+        }
+      }
+      report = upload(client, file, content, options.setPlan(change.plan).build());
     }
-    root.print(report, out -> print(report, out));
+    root.print(
+        report,
+        out -> {
+          print(report, out);
+          ImpactLines.print(report.getImpact(), !report.getApplied(), out);
+        });
     if (!report.getApplied() && report.getRefusedCount() > 0) {
       throw AdminException.failed(
-          skipRefused && !plan
+          skipRefused && !change.plan
               ? "the file cannot be imported without the refused parts: change it"
               : "nothing was imported, since a part of the file is refused: change it, or use --skip-refused");
+    }
+  }
+
+  private ImportReport upload(
+      AdminClient client, Path file, ByteString content, ImportDefinitionsRequest options) {
+    try {
+      return client.stream(
+          (channel, ms) -> send(channel, ms, content, options, spec.commandLine().getErr()));
+    } catch (AdminException e) {
+      throw e.exitCode() == ExitCodes.FAILED ? AdminException.failed(file + ": " + e.text()) : e;
     }
   }
 

@@ -1,12 +1,16 @@
 package io.quorate.admin.cli.definitions;
 
+import com.google.protobuf.Message;
+import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.command.CommandGroup;
 import io.quorate.admin.cli.command.Deletion;
 import io.quorate.admin.cli.command.TypedValues;
 import io.quorate.admin.cli.command.VhostOption;
 import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.cli.text.Words;
+import io.quorate.admin.v1.ChangeImpact;
 import io.quorate.admin.v1.DeletePolicyRequest;
+import io.quorate.admin.v1.DeletePolicyResponse;
 import io.quorate.admin.v1.ListPoliciesRequest;
 import io.quorate.admin.v1.ListPoliciesResponse;
 import io.quorate.admin.v1.Policy;
@@ -14,6 +18,7 @@ import io.quorate.admin.v1.PolicyServiceGrpc;
 import io.quorate.admin.v1.PolicySetting;
 import io.quorate.admin.v1.SetPolicyRequest;
 import io.quorate.admin.v1.SetPolicyResponse;
+import io.quorate.raftqueue.system.PlainText;
 import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -39,11 +44,13 @@ public final class PolicyCommand extends CommandGroup {
         "Create or replace a policy. Existing queues follow it at once.",
         "",
         "A queue has the policy of the highest priority that matches its name, merged with its"
-            + " arguments: of two limits the lower one counts."
+            + " arguments: of two limits the lower one counts.",
+        "",
+        "If the change removes waiting messages, the command counts them and asks first."
       },
       footer = {
-        "  quorate policy set events '^events\\.' message-ttl=60000 max-length=100000",
-        "  quorate policy set limit . max-length=1000000 --operator"
+        "  quorate policy set events '^events\\.' message-ttl=60000 max-length=100000 --plan",
+        "  quorate policy set orders '^orders\\.' max-length=1000000 overflow=reject-publish"
       })
   void set(
       @Parameters(paramLabel = "NAME", description = "Name of the policy.") String name,
@@ -75,7 +82,7 @@ public final class PolicyCommand extends CommandGroup {
               names = "--operator",
               description = "An operator policy: it can only lower the limits of others.")
           boolean operator,
-      @Option(names = "--plan", description = Words.PLAN) boolean plan) {
+      @Mixin Deletion options) {
     Policy.Builder policy =
         Policy.newBuilder()
             .setVhost(vhost.name)
@@ -85,18 +92,34 @@ public final class PolicyCommand extends CommandGroup {
             .setAppliesTo(appliesTo)
             .setPriority(priority);
     settings.forEach(setting -> policy.addSettings(parse(setting)));
-    SetPolicyRequest request =
-        SetPolicyRequest.newBuilder().setPolicy(policy).setPlan(plan).build();
-    SetPolicyResponse reply = root.call(PolicyServiceGrpc.getSetPolicyMethod(), request);
+    SetPolicyRequest.Builder request = SetPolicyRequest.newBuilder().setPolicy(policy);
+    SetPolicyResponse reply;
+    try (AdminClient client = root.connect()) {
+      var method = PolicyServiceGrpc.getSetPolicyMethod();
+      if (root.wouldAsk(options)) {
+        SetPolicyResponse plan = client.call(method, request.setPlan(true).build());
+        ImpactLines.confirm(root, options, plan.getImpact());
+      }
+      reply = client.call(method, request.setPlan(options.plan).build());
+    }
     String matches =
         appliesTo.equals("exchanges")
             ? " for exchanges"
             : ", and matches " + Words.count(reply.getQueues(), "queue");
-    root.printLine(
-        reply,
+    String line =
         "policy %s is set%s in virtual host '%s'%s"
-            .formatted(name, matches, vhost.name, Words.onlyPlanned(plan)));
+            .formatted(name, matches, vhost.name, Words.onlyPlanned(options.plan));
+    print(reply, line, reply.getImpact(), options);
     reply.getWarningsList().forEach(root::printNote);
+  }
+
+  private void print(Message reply, String line, ChangeImpact impact, Deletion options) {
+    root.print(
+        reply,
+        out -> {
+          out.println(PlainText.printable(line));
+          ImpactLines.print(impact, options.plan, out);
+        });
   }
 
   private PolicySetting parse(String setting) {
@@ -125,20 +148,27 @@ public final class PolicyCommand extends CommandGroup {
       @Mixin Deletion options) {
     DeletePolicyRequest.Builder request =
         DeletePolicyRequest.newBuilder().setVhost(vhost.name).setName(name).setOperator(operator);
-    root.delete(
-        options,
-        PolicyServiceGrpc.getDeletePolicyMethod(),
-        plan -> request.setPlan(plan).build(),
-        plan ->
-            plan.getMissing()
-                ? null
-                : "delete policy %s, which %s"
-                    .formatted(
-                        name,
-                        plan.getQueues() == 1
-                            ? "1 queue has"
-                            : Words.count(plan.getQueues(), "queue") + " have"),
-        reply -> "policy " + name + (reply.getMissing() ? " does not exist" : " is deleted"));
+    try (AdminClient client = root.connect()) {
+      var method = PolicyServiceGrpc.getDeletePolicyMethod();
+      if (root.wouldAsk(options)) {
+        DeletePolicyResponse plan = client.call(method, request.setPlan(true).build());
+        if (!plan.getMissing()) {
+          ImpactLines.confirm(root, options, deletion(name, plan), plan.getImpact());
+        }
+      }
+      DeletePolicyResponse reply = client.call(method, request.setPlan(options.plan).build());
+      String line =
+          options.plan && !reply.getMissing()
+              ? "this would " + deletion(name, reply)
+              : "policy " + name + (reply.getMissing() ? " does not exist" : " is deleted");
+      print(reply, line, reply.getImpact(), options);
+    }
+  }
+
+  private static String deletion(String name, DeletePolicyResponse plan) {
+    int queues = plan.getQueues();
+    return "delete policy %s, which %s %s"
+        .formatted(name, Words.count(queues, "queue"), queues == 1 ? "has" : "have");
   }
 
   private static Table<Policy> table(List<Policy> policies) {

@@ -9,6 +9,7 @@ import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.client.AdminException;
 import io.quorate.admin.cli.command.Arguments;
 import io.quorate.admin.cli.command.CommandGroup;
+import io.quorate.admin.cli.command.ForeverOption;
 import io.quorate.admin.cli.command.Pair;
 import io.quorate.admin.cli.command.TypedValues;
 import io.quorate.admin.cli.command.VhostFilter;
@@ -279,12 +280,14 @@ public final class MessageCommand extends CommandGroup {
 
   @Command(
       name = "delete",
-      description = "Delete waiting messages. They do not become dead letters.",
+      description =
+          "Delete waiting messages. They go to the trash, and do not become dead letters.",
       footer = "  quorate message delete orders --position 17,20")
   void delete(
       @Parameters(paramLabel = "QUEUE", description = "Name of the queue.") String queue,
-      @Mixin MessageRepair messages) {
-    messages.run(this, RepairAction.REPAIR_ACTION_DELETE, queue, "");
+      @Mixin MessageRepair messages,
+      @Mixin ForeverOption forever) {
+    messages.delete(this, queue, forever);
   }
 
   @Command(

@@ -2,16 +2,19 @@ package io.quorate.admin.cli.queue;
 
 import static io.quorate.admin.cli.text.Words.count;
 
+import io.quorate.admin.cli.backup.TrashText;
 import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.client.AdminException;
 import io.quorate.admin.cli.command.CommandGroup;
 import io.quorate.admin.cli.command.Deletion;
+import io.quorate.admin.cli.command.ForeverOption;
 import io.quorate.admin.cli.command.RootCommand;
 import io.quorate.admin.cli.command.VhostOption;
 import io.quorate.admin.v1.MessageServiceGrpc;
 import io.quorate.admin.v1.RepairAction;
 import io.quorate.admin.v1.RepairMessagesRequest;
 import io.quorate.admin.v1.RepairMessagesResponse;
+import io.quorate.admin.v1.UndoOffer;
 import io.quorate.raftqueue.system.PlainText;
 import java.util.List;
 import java.util.TreeMap;
@@ -45,6 +48,14 @@ final class MessageRepair {
   @Mixin private VhostOption vhost = new VhostOption();
   @Mixin private Deletion options = new Deletion();
 
+  /** Only {@code delete} has this option. */
+  private ForeverOption forever = new ForeverOption();
+
+  void delete(CommandGroup command, String queue, ForeverOption option) {
+    forever = option;
+    run(command, RepairAction.REPAIR_ACTION_DELETE, queue, "");
+  }
+
   void run(CommandGroup command, RepairAction action, String queue, String target) {
     if (positions.isEmpty() != isForAll) {
       throw command.invalid("expected either --position or --all");
@@ -56,6 +67,7 @@ final class MessageRepair {
             .setAction(action)
             .setTo(target)
             .setAll(isForAll)
+            .setForever(forever.isSet)
             .addAllPositions(positions)
             .setLastPosition(last);
     RootCommand root = command.root;
@@ -65,7 +77,7 @@ final class MessageRepair {
               request.setPlan(true),
               part -> client.call(MessageServiceGrpc.getRepairMessagesMethod(), part));
       if (!options.plan && result.getMessages() > 0) {
-        root.confirm(options, effect(request, result, false));
+        root.confirm(options, effect(request, result, false) + forever.warning(result.getUndo()));
         // Messages that come while the user thinks are not among those agreed to.
         request.setPlan(false).setLastPosition(isForAll ? result.getLastPosition() : last);
         result =
@@ -88,26 +100,45 @@ final class MessageRepair {
       try {
         part = call.apply(request.build());
       } catch (AdminException e) {
-        throw all.getMessages() == 0 || request.getPlan()
-            ? e
-            : e.withHint("earlier calls have done " + count(all.getMessages(), "message"));
+        throw all.getMessages() == 0 || request.getPlan() ? e : e.withHint(progress(all));
       }
       all.setMessages(all.getMessages() + part.getMessages())
           .setSkippedTotal(all.getSkippedTotal() + part.getSkippedTotal())
-          .setLastPosition(part.getLastPosition());
+          .setLastPosition(part.getLastPosition())
+          .setDeletionMs(part.getDeletionMs());
+      if (!part.getUndo().equals(UndoOffer.getDefaultInstance())) {
+        all.setUndo(part.getUndo());
+      }
       part.getSkippedList().stream()
           .limit(MAX_NAMED - all.getSkippedCount())
           .forEach(all::addSkipped);
       part.getTargetsMap()
           .forEach((name, got) -> all.putTargets(name, all.getTargetsOrDefault(name, 0) + got));
-      request.setFromPosition(part.getNextPosition()).setLastPosition(part.getLastPosition());
+      request
+          .setFromPosition(part.getNextPosition())
+          .setLastPosition(part.getLastPosition())
+          .setDeletionMs(part.getDeletionMs());
     } while (request.getFromPosition() > 0);
     return all.build();
   }
 
+  private static String progress(RepairMessagesResponse.Builder all) {
+    String undo = TrashText.undo(all.getUndo());
+    return "earlier calls have done "
+        + count(all.getMessages(), "message")
+        + (undo == null ? "" : "; " + undo);
+  }
+
   private void print(
       RootCommand root, RepairMessagesRequest.Builder request, RepairMessagesResponse result) {
-    String line = (options.plan ? "this would " : "") + effect(request, result, !options.plan);
+    String line =
+        options.plan
+            ? "this would " + effect(request, result, false) + forever.warning(result.getUndo())
+            : effect(request, result, true);
+    String advice =
+        options.plan || result.getMessages() == 0
+            ? null
+            : forever.advice(TrashText.undo(result.getUndo()));
     root.print(
         result,
         out -> {
@@ -119,6 +150,9 @@ final class MessageRepair {
                       out.println(
                           PlainText.printable(
                               "skipped %d: %s".formatted(one.getPosition(), one.getText()))));
+          if (advice != null) {
+            out.println(PlainText.printable(advice));
+          }
         });
     long skipped = result.getSkippedTotal();
     if (!isForAll && skipped > 0) {

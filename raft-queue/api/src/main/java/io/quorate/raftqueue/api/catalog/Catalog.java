@@ -122,6 +122,9 @@ public interface Catalog extends QueuePlaces {
     throw new UnsupportedOperationException("this catalog matches no patterns");
   }
 
+  /** Its policies as they would be after valid changes. The catalog itself does not change. */
+  ChangedPolicies policiesAfter(List<? extends CatalogChange> changes);
+
   /** The alternate exchange that an exchange has by its arguments or its policy, or null. */
   default @Nullable String alternate(ExchangeDefinition exchange) {
     return null;

@@ -149,6 +149,45 @@ public record QueueSettings(
         KeyHeaders.number(value.apply(QueueArgument.CACHE_TTL), QueueArgument.MAX_MILLIS));
   }
 
+  /** These settings with other values for all that removes waiting messages or the queue. */
+  public QueueSettings withRemovalRules(
+      DropLimits limits, long newDeliveryLimit, RetryCounts newRetryCounts, long newExpires) {
+    return new QueueSettings(
+        limits.messageTtl(),
+        newExpires,
+        limits.maxLength(),
+        limits.maxBytes(),
+        Overflow.DROP_HEAD,
+        deadLetterExchange,
+        deadLetterRoutingKey,
+        keepsDeadLetters,
+        newDeliveryLimit,
+        newRetryCounts,
+        retryPauses,
+        singleActiveConsumer,
+        consumerTimeout,
+        maxConsumerTimeout,
+        maxPriority,
+        defaultPriority,
+        messageGroups,
+        transformation,
+        lastValue,
+        limits.maxAgeMs(),
+        historyStream,
+        deliveryIntervalNanos,
+        deduplicationHeader,
+        cacheSize,
+        cacheTtl);
+  }
+
+  /** Whether a message can be beyond this delivery limit, and within that of other settings. */
+  public boolean allowsFewerDeliveriesThan(QueueSettings other) {
+    return deliveryLimit < other.deliveryLimit
+        || (deliveryLimit != UNLIMITED
+            && retryCounts == RetryCounts.ALL
+            && other.retryCounts != RetryCounts.ALL);
+  }
+
   /** How long a consumer may keep a message; {@code ownMs} is 0 unless it has a timeout itself. */
   public long timeoutOfConsumer(long ownMs) {
     if (ownMs == NO_CONSUMER_TIMEOUT) {

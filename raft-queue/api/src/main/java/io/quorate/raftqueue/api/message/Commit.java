@@ -62,9 +62,7 @@ public record Commit(
    * @param timeMs when the request began; 0 for the entry of the present hour
    * @param isForever whether the messages do not go to the trash
    */
-  public record Deletion(@Nullable String user, long timeMs, boolean isForever) {
-    public static final Deletion UNNAMED = new Deletion(null, 0, false);
-  }
+  public record Deletion(@Nullable String user, long timeMs, boolean isForever) {}
 
   /**
    * A message for queues, as {@code Broker.publish} takes it.

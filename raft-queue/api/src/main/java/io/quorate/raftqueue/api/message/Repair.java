@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What an operator does with ready and delayed messages of a queue. The constructor throws {@link
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
  * @param from messages before this position are left alone
  * @param to likewise those after this one; 0: after the newest one
  * @param isPlan whether it is only checked, and the messages are counted
+ * @param deletion null unless the action deletes the messages
  */
 public record Repair(
     Action action,
@@ -23,7 +25,8 @@ public record Repair(
     boolean isForAll,
     long from,
     long to,
-    boolean isPlan) {
+    boolean isPlan,
+    Commit.@Nullable Deletion deletion) {
 
   /** As many are chosen at most, and as many skipped ones are named. */
   public static final int MAX_POSITIONS = 1_000;
@@ -53,6 +56,9 @@ public record Repair(
     require(
         target.isEmpty() != (action == Action.MOVE),
         "invalid target: expected the name of a queue for a move, and else none");
+    require(
+        (deletion != null) == (action == Action.DELETE),
+        "invalid request: expected forever and deletion_ms only for a deletion");
   }
 
   private static void require(boolean holds, String problem) {

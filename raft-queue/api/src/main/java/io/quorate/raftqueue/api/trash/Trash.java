@@ -3,6 +3,7 @@ package io.quorate.raftqueue.api.trash;
 import com.google.protobuf.ByteString;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.SavedPart;
+import io.quorate.raftqueue.api.catalog.PolicyChoice;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.SavedQueue;
 import java.util.List;
@@ -81,6 +82,9 @@ public interface Trash {
 
   /** Why a purge or a deletion of this queue makes no entry; null if it makes one. */
   @Nullable String whyNotKept(QueueDefinition queue);
+
+  /** Why single messages of a queue would not go to the trash under these policies; else null. */
+  @Nullable String whySinglesNotKept(QueueDefinition queue, PolicyChoice policies);
 
   /** Why some node would not keep all these entries beside those being restored; else null. */
   @Nullable String whyNoRoom(List<Size> sizes);

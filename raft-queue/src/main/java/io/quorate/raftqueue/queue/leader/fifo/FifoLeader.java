@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.leader.fifo;
 
+import io.quorate.link.v1.RemovalCount;
 import io.quorate.link.v1.Request;
 import io.quorate.log.v1.ContinueCancellations;
 import io.quorate.log.v1.CreateQueue;
@@ -352,6 +353,11 @@ public final class FifoLeader extends ScheduledQueue
   @Override
   public boolean serve(FrontendSession frontend, Request request) {
     return FifoRequests.serve(this, frontend, request);
+  }
+
+  @Override
+  public long countRemovals(QueueSettings next, RemovalCount.Builder count, long maxSteps) {
+    return new RemovalCounter(this, next, count).run(maxSteps);
   }
 
   @Override

@@ -78,7 +78,7 @@ public final class FifoRequests {
         }
       }
       case STREAM, STEP_DOWN -> refuseAsNoStream(frontend, id);
-      case DELETE, FORWARDED, LAST_DELIVERIES, TRASH, LAST_SEQUENCE, KIND_NOT_SET ->
+      case DELETE, FORWARDED, LAST_DELIVERIES, TRASH, REMOVALS, LAST_SEQUENCE, KIND_NOT_SET ->
           frontend.refuse(id, Reason.UNAVAILABLE, "request of unknown kind");
     }
     return true;

@@ -52,7 +52,7 @@ public final class QueueRules {
   final QueueLease lease;
   final Deduplication deduplication;
   final KeyLimit keyLimit;
-  private final Expiry expiry;
+  final Expiry expiry;
   private final DeliveryLimit deliveryLimit;
   private final LastValues lastValues;
   private final DoomedTwins twins;

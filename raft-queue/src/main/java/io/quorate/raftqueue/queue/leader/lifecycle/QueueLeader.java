@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue.leader.lifecycle;
 
 import io.quorate.link.v1.ConsumerState;
+import io.quorate.link.v1.RemovalCount;
 import io.quorate.link.v1.Request;
 import io.quorate.link.v1.StatsReply;
 import io.quorate.log.v1.DeliveredMessages;
@@ -214,6 +215,13 @@ public interface QueueLeader extends QueueListener {
 
   /** Answers a request, or refuses a kind that such a queue lacks. False if it has to wait. */
   boolean serve(FrontendSession frontend, Request request);
+
+  /**
+   * Continues the count of what other settings would remove from a queue that has messages.
+   *
+   * @return how many messages or segments it has looked at
+   */
+  long countRemovals(QueueSettings next, RemovalCount.Builder count, long maxSteps);
 
   /**
    * Delivers what is ready, since a request is about to see the queue. False if that has to wait.

@@ -159,16 +159,17 @@ public final class Expiry {
     return expiresAt != Long.MAX_VALUE
         && (deliveryCount > 0 || (position < fresh && !released.contains(position)))
         && expiresAt <= queue.clusterTimeMs()
-        && !isOwed(messages, position, deliveryCount);
+        && !isOwed(messages, position, deliveryCount, queue.settings());
   }
 
   /** Whether the consumer gets an expired message again. The settings of the queue go first. */
-  private boolean isOwed(QueueMessages messages, long position, int deliveryCount) {
+  private boolean isOwed(
+      QueueMessages messages, long position, int deliveryCount, QueueSettings settings) {
     boolean wasSent = deliveryCount > 0 || Attempts.isAnyUnanswered(messages, position);
     QueueDefinition definition = wasSent ? queue.definition() : null;
     return definition != null
-        && queue.settings().messageTtl() == QueueSettings.UNLIMITED
-        && queue.settings().deadLetterExchange() == null
+        && settings.messageTtl() == QueueSettings.UNLIMITED
+        && settings.deadLetterExchange() == null
         && definition.leavesExpiryToConsumer();
   }
 
@@ -205,15 +206,27 @@ public final class Expiry {
     return byAge.subList(kept, byAge.size());
   }
 
+  /** When a message expires if it goes on waiting; {@code Long.MAX_VALUE} if it does not. */
+  public long endIfWaiting(QueueMessages messages, long position, QueueSettings settings) {
+    return canExpire(messages, position, settings)
+        ? endOf(messages, position, settings)
+        : Long.MAX_VALUE;
+  }
+
+  private boolean canExpire(QueueMessages messages, long position, QueueSettings settings) {
+    MessageView view = queue.messages();
+    return (view.isReady(position) || (view.awaitsRetry(messages, position) && reachesRetries()))
+        && !isOwed(messages, position, messages.deliveryCount(position), settings);
+  }
+
+  private boolean reachesRetries() {
+    QueueDefinition definition = queue.definition();
+    return definition != null && definition.canExpireBeforeRetry();
+  }
+
   private List<Long> takeDue(QueueMessages messages, QueueSettings settings, int max) {
     long now = queue.clusterTimeMs();
-    MessageView view = queue.messages();
-    QueueDefinition definition = queue.definition();
-    boolean reachesRetries = definition != null && definition.canExpireBeforeRetry();
-    LongPredicate canExpire =
-        position ->
-            (view.isReady(position) || (reachesRetries && view.awaitsRetry(messages, position)))
-                && !isOwed(messages, position, messages.deliveryCount(position));
+    LongPredicate canExpire = position -> canExpire(messages, position, settings);
     List<Long> ended = expiring.take(messages, now, canExpire, max);
     long firstAging = endedBelow();
     List<Long> aged =

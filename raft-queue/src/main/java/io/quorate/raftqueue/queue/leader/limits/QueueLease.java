@@ -62,6 +62,12 @@ public final class QueueLease {
     }
   }
 
+  /** For how long an unused queue would stay if it got these settings, which let it expire. */
+  public long remainingMs(QueueSettings settings) {
+    long unusedMs = hasRule ? TimeUnit.NANOSECONDS.toMillis(queue.nanoTime() - lastUsedNanos) : 0;
+    return Math.max(0, settings.expires() - unusedMs);
+  }
+
   private void checkLease() {
     leaseScheduled = false;
     if (hasEnded(queue.settings())) {

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.leader.streams;
 
+import io.quorate.link.v1.RemovalCount;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Retain;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
@@ -96,14 +97,42 @@ public final class Retention {
 
   /** Null unless the stream exceeds a limit by more than a segment of the present size explains. */
   static @Nullable Surplus surplus(StreamState stream, QueueSettings limits, long now) {
-    Segment first = stream.firstClosed();
-    long bytes = stream.bytes() - limits.maxBytes();
+    return surplus(stream.firstClosed(), stream.bytes(), limits, now);
+  }
+
+  private static @Nullable Surplus surplus(
+      @Nullable Segment first, long streamBytes, QueueSettings limits, long now) {
+    long bytes = streamBytes - limits.maxBytes();
     boolean hasMaxAge = limits.maxAgeMs() != QueueSettings.UNLIMITED;
     return first != null
             && (bytes > segmentBytes(limits)
                 || (hasMaxAge && untilOverdue(first, limits, now) <= 0))
         ? new Surplus(first, bytes, hasMaxAge ? now - limits.maxAgeMs() : Long.MIN_VALUE)
         : null;
+  }
+
+  /** What other limits would remove at once. It reads no file, so it estimates a shortening. */
+  static RemovalCount.Part forecast(StreamState stream, QueueSettings limits, long now) {
+    long first = Math.max(stream.firstOffset(), firstKept(stream, limits, now));
+    long bytes = 0;
+    for (Segment segment : stream.segments()) {
+      bytes += segment.nextOffset() <= first ? segment.bytes() : 0;
+    }
+    RemovalCount.Part.Builder part =
+        RemovalCount.Part.newBuilder().setRule(RemovalCount.Rule.RETENTION);
+    Surplus surplus = surplus(stream.segmentFrom(first), stream.bytes() - bytes, limits, now);
+    long end = first;
+    if (surplus != null) {
+      Segment segment = surplus.segment();
+      long records = segment.nextOffset() - segment.firstOffset();
+      long shortened = Math.min(records - 1, (long) Math.ceil(records * surplus.share()));
+      end = Math.max(first, segment.firstOffset() + shortened);
+      bytes += (long) (segment.bytes() * surplus.share());
+    }
+    return part.setMessages(end - stream.firstOffset())
+        .setBytes(bytes)
+        .setIsEstimate(end > first)
+        .build();
   }
 
   /** By then a segment would be deleted if it had been closed under these limits. */

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.queue.leader.streams;
 
 import io.quorate.link.v1.ConsumerState;
 import io.quorate.link.v1.MemberState;
+import io.quorate.link.v1.RemovalCount;
 import io.quorate.link.v1.Reply;
 import io.quorate.link.v1.Request;
 import io.quorate.link.v1.StatsReply;
@@ -29,6 +30,7 @@ import io.quorate.raftqueue.queue.leader.turns.ScheduledQueue;
 import io.quorate.raftqueue.queue.leader.turns.Turn;
 import io.quorate.raftqueue.stream.StreamState;
 import java.util.HashSet;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -192,12 +194,21 @@ public final class StreamLeader extends ScheduledQueue
           FORWARDED,
           LAST_DELIVERIES,
           TRASH,
+          REMOVALS,
           LAST_SEQUENCE,
           KIND_NOT_SET ->
           frontend.refuse(
               request.getId(), Reason.PRECONDITION_FAILED, "expected a queue, got a stream");
     }
     return true;
+  }
+
+  @Override
+  public long countRemovals(QueueSettings next, RemovalCount.Builder count, long maxSteps) {
+    StreamState stream = Objects.requireNonNull(stream());
+    count.addParts(Retention.forecast(stream, next, context.clusterTimeMs()));
+    count.setStage(RemovalCount.Stage.DONE);
+    return stream.segments().size();
   }
 
   // ---- consumers

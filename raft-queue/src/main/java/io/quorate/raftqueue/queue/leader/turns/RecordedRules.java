@@ -50,14 +50,17 @@ public final class RecordedRules {
     DropLimits present = DropLimits.of(settings);
     if (definition.ref().replicated() && !present.equals(recorded == null ? own : recorded)) {
       limits = present;
-      queue.context.append(
-          Operation.newBuilder()
-              .setSetLimits(
-                  SetLimits.newBuilder()
-                      .setQueueId(queue.id())
-                      .setLimits(LimitCodec.encode(present))
-                      .setOwn(LimitCodec.encode(own))));
+      queue.context.append(Operation.newBuilder().setSetLimits(operationFor(definition, settings)));
     }
+  }
+
+  /** The operation that records the limits of these settings. */
+  public static SetLimits operationFor(QueueDefinition queue, QueueSettings settings) {
+    return SetLimits.newBuilder()
+        .setQueueId(queue.ref().id())
+        .setLimits(LimitCodec.encode(DropLimits.of(settings)))
+        .setOwn(LimitCodec.encode(DropLimits.ofArguments(queue)))
+        .build();
   }
 
   /** An operation follows that can send a message to the trash. */

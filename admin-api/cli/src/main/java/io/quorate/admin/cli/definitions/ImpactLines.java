@@ -1,0 +1,133 @@
+package io.quorate.admin.cli.definitions;
+
+import static io.quorate.raftqueue.system.PlainText.shellOperand;
+import static io.quorate.raftqueue.system.PlainText.shellWord;
+
+import io.quorate.admin.Structs;
+import io.quorate.admin.cli.command.Deletion;
+import io.quorate.admin.cli.command.RootCommand;
+import io.quorate.admin.v1.ChangeImpact;
+import io.quorate.admin.v1.FormerPolicy;
+import io.quorate.admin.v1.QueueRemoval;
+import io.quorate.raftqueue.system.PlainText;
+import java.io.PrintWriter;
+import java.math.BigDecimal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Shows what a change of policies removes, asks for it, and prints the commands that undo it. */
+final class ImpactLines {
+
+  private static final int MAX_SHOWN = 20;
+
+  private ImpactLines() {}
+
+  /** Ends the command unless the change is harmless or the user agrees. */
+  static void confirm(RootCommand root, Deletion options, ChangeImpact impact) {
+    if (impact.getRemovalsCount() > 0) {
+      root.confirm(options, removals(impact), impact.getText());
+    }
+  }
+
+  /** Asks for a change that has an effect of its own, also if it removes no message. */
+  static void confirm(RootCommand root, Deletion options, String effect, ChangeImpact impact) {
+    root.confirm(
+        options,
+        removals(impact),
+        impact.getRemovalsCount() == 0 ? effect : effect + ", and " + impact.getText());
+  }
+
+  /** Prints nothing for a harmless change. */
+  static void print(ChangeImpact impact, boolean isPlan, PrintWriter out) {
+    if (impact.getRemovalsCount() == 0) {
+      return;
+    }
+    List<String> lines = new ArrayList<>();
+    lines.add("this %s %s:".formatted(isPlan ? "would" : "will", impact.getText()));
+    lines.addAll(removals(impact));
+    if (!isPlan) {
+      lines.addAll(undo(impact));
+    }
+    lines.stream().map(PlainText::printable).forEach(out::println);
+  }
+
+  private static List<String> removals(ChangeImpact impact) {
+    List<String> lines = new ArrayList<>();
+    for (QueueRemoval one : impact.getRemovalsList().stream().limit(MAX_SHOWN).toList()) {
+      String vhost = one.getVhost().equals("/") ? "" : " in virtual host '" + one.getVhost() + "'";
+      lines.add("  queue %s%s: %s".formatted(one.getQueue(), vhost, one.getText()));
+    }
+    int further = impact.getRemovalsCount() + impact.getOmittedRemovals() - lines.size();
+    if (further > 0) {
+      lines.add("  and " + further + " more");
+    }
+    return lines;
+  }
+
+  /** The policies come first, because a queue that still has the limit takes no message back. */
+  private static List<String> undo(ChangeImpact impact) {
+    List<String> lines = new ArrayList<>(List.of("to undo this:"));
+    impact.getFormerPoliciesList().forEach(policy -> lines.add("  " + command(policy)));
+    List<QueueRemoval> kept =
+        impact.getRemovalsList().stream().filter(one -> one.getFate().equals("trash")).toList();
+    kept.stream()
+        .filter(one -> !one.getEntry().isEmpty())
+        .map(one -> "  quorate trash restore --id " + one.getEntry())
+        .distinct()
+        .forEach(lines::add);
+    List<String> later =
+        kept.stream()
+            .filter(one -> one.getEntry().isEmpty())
+            .map(
+                one ->
+                    "  quorate trash restore --cause=%s%s %s"
+                        .formatted(
+                            one.getCause(),
+                            vhostOption(one.getVhost()),
+                            shellOperand(one.getQueue())))
+            .distinct()
+            .toList();
+    if (!later.isEmpty()) {
+      lines.add("and for the messages that reach the trash later:");
+      lines.addAll(later);
+    }
+    if (impact.getOmittedRemovals() > 0) {
+      lines.add("'quorate trash list' shows the entries of the further queues");
+    }
+    return lines;
+  }
+
+  private static String command(FormerPolicy policy) {
+    String options = vhostOption(policy.getVhost()) + (policy.getOperator() ? " --operator" : "");
+    if (policy.getMissing()) {
+      return "quorate policy delete%s %s".formatted(options, shellOperand(policy.getName()));
+    }
+    boolean hasDash = policy.getName().startsWith("-") || policy.getPattern().startsWith("-");
+    StringBuilder command =
+        new StringBuilder("quorate policy set")
+            .append(options)
+            .append(policy.getPriority() == 0 ? "" : " --priority=" + policy.getPriority())
+            .append(
+                policy.getAppliesTo().equals("queues")
+                    ? ""
+                    : " --apply-to=" + policy.getAppliesTo())
+            .append(hasDash ? " -- " : " ")
+            .append(shellWord(policy.getName()) + " " + shellWord(policy.getPattern()));
+    new TreeMap<>(Structs.toMap(policy.getDefinition()))
+        .forEach((key, value) -> command.append(" " + key + "=" + shellWord(text(value))));
+    return command.toString();
+  }
+
+  /** The command reads no exponent. */
+  private static String text(@Nullable Object value) {
+    return value instanceof Double fraction
+        ? BigDecimal.valueOf(fraction).toPlainString()
+        : String.valueOf(value);
+  }
+
+  private static String vhostOption(String vhost) {
+    return vhost.equals("/") ? "" : " --vhost=" + shellWord(vhost);
+  }
+}

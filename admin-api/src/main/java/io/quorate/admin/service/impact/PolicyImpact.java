@@ -1,0 +1,145 @@
+package io.quorate.admin.service.impact;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.quorate.admin.Structs;
+import io.quorate.admin.definitions.Definitions;
+import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.Services;
+import io.quorate.admin.v1.ChangeImpact;
+import io.quorate.admin.v1.FormerPolicy;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.ChangedPolicies;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The impact of one request that changes policies, with all that is needed to undo it. */
+public final class PolicyImpact implements Definitions.Watcher {
+
+  private final Impacts impacts;
+  private final boolean isPlan;
+  private volatile ChangeImpact impact = ChangeImpact.getDefaultInstance();
+  private volatile @Nullable NewEntries entries;
+
+  /**
+   * @param callMs after which the request fails. Each wait takes only a part of it, so that a shard
+   *     without a leader keeps nobody from changing a policy
+   */
+  public PolicyImpact(Services services, UserDefinition user, long callMs, boolean isPlan) {
+    long replyMs = Math.min(services.settings().millis(AdminSettings.STATS_TIMEOUT), callMs / 8);
+    this.impacts = new Impacts(services, user, replyMs, callMs / 3);
+    this.isPlan = isPlan;
+  }
+
+  /** For a request without a deadline of its own. */
+  public PolicyImpact(Services services, UserDefinition user, boolean isPlan) {
+    this(services, user, services.settings().millis(AdminSettings.REQUEST_TIMEOUT), isPlan);
+  }
+
+  /** Creates or replaces a policy, unless this is a plan. */
+  public CompletableFuture<ChangeImpact> put(PolicyDefinition policy) {
+    return make(
+        new CatalogChange.PutPolicy(policy),
+        onlyChecks -> impacts.services().policies().put(impacts.user(), policy, onlyChecks));
+  }
+
+  /** Deletes a policy, unless this is a plan. */
+  public CompletableFuture<ChangeImpact> delete(String vhost, String name, boolean isOperator) {
+    return make(
+        new CatalogChange.DeletePolicy(vhost, name, isOperator),
+        onlyChecks ->
+            impacts
+                .services()
+                .policies()
+                .delete(impacts.user(), vhost, name, isOperator, onlyChecks));
+  }
+
+  /** The check comes first, because only a valid policy can be matched against queues. */
+  private CompletableFuture<ChangeImpact> make(
+      CatalogChange change, Function<Boolean, CompletableFuture<?>> request) {
+    return request
+        .apply(true)
+        .thenComposeAsync(checked -> before(List.of(change)), impacts.services().executor())
+        .thenCompose(counted -> isPlan ? completedFuture(null) : request.apply(false))
+        .thenCompose(made -> after());
+  }
+
+  @Override
+  public CompletableFuture<?> before(List<CatalogChange> changes) {
+    Catalog catalog = impacts.services().catalog();
+    ChangedPolicies policies = catalog.policiesAfter(changes);
+    List<Impacts.Prospect> prospects =
+        changes.stream()
+            .map(PolicyImpact::vhostOf)
+            .filter(Objects::nonNull)
+            .distinct()
+            .flatMap(vhost -> catalog.queues(vhost).stream())
+            .map(queue -> new Impacts.Prospect(queue, policies.settings(queue)))
+            .toList();
+    return impacts
+        .of(prospects, policies)
+        .thenCompose(
+            found -> {
+              impact =
+                  found.getRemovalsCount() == 0
+                      ? found
+                      : found.toBuilder().addAllFormerPolicies(formerPolicies(changes)).build();
+              return isPlan
+                  ? completedFuture(null)
+                  : NewEntries.watch(impacts, impact).thenAccept(watched -> entries = watched);
+            });
+  }
+
+  /** The impact, with the entries of the trash if the changes were made. */
+  public CompletableFuture<ChangeImpact> after() {
+    NewEntries watched = entries;
+    return watched == null ? completedFuture(impact) : watched.await();
+  }
+
+  /** Null unless the change can give existing queues other settings. */
+  private static @Nullable String vhostOf(CatalogChange change) {
+    if (change instanceof CatalogChange.PutPolicy put) {
+      return put.policy().vhost();
+    } else if (change instanceof CatalogChange.PutVhost put) {
+      return put.vhost().name(); // its rule for requeues decides what a delivery limit removes
+    }
+    return change instanceof CatalogChange.DeletePolicy delete ? delete.vhost() : null;
+  }
+
+  /** Undone in the opposite order, the changes pass through no state that they have not had. */
+  private List<FormerPolicy> formerPolicies(List<CatalogChange> changes) {
+    List<FormerPolicy> former = new ArrayList<>();
+    for (CatalogChange change : changes) {
+      if (change instanceof CatalogChange.PutPolicy put) {
+        PolicyDefinition policy = put.policy();
+        former.add(stored(policy.vhost(), policy.name(), policy.operator()));
+      } else if (change instanceof CatalogChange.DeletePolicy delete) {
+        former.add(stored(delete.vhost(), delete.name(), delete.operator()));
+      }
+    }
+    Collections.reverse(former);
+    return former;
+  }
+
+  private FormerPolicy stored(String vhost, String name, boolean isOperator) {
+    FormerPolicy.Builder former =
+        FormerPolicy.newBuilder().setVhost(vhost).setName(name).setOperator(isOperator);
+    PolicyDefinition policy = impacts.services().policies().find(vhost, name, isOperator);
+    return policy == null
+        ? former.setMissing(true).build()
+        : former
+            .setPattern(policy.pattern())
+            .setAppliesTo(policy.appliesTo())
+            .setPriority(policy.priority())
+            .setDefinition(Structs.of(policy.settings()))
+            .build();
+  }
+}
