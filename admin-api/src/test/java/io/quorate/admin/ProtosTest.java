@@ -28,6 +28,7 @@ import io.quorate.admin.v1.Policy;
 import io.quorate.admin.v1.RepairMessagesResponse;
 import io.quorate.admin.v1.RestoreTrashEntryResponse;
 import io.quorate.admin.v1.RestoredDefinitions;
+import io.quorate.admin.v1.UndoOffer;
 import io.quorate.raftqueue.api.admin.Backup;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.admin.Migrations;
@@ -171,6 +172,7 @@ class ProtosTest {
               .setBindingsSkipped(1)
               .addReasons("x")
               .build();
+      case "UndoOffer" -> UndoOffer.newBuilder().setEntry("x").setObstacle("x").build();
       default -> plain.getEnumConstants()[0];
     };
   }

@@ -19,7 +19,6 @@ import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.Remnant;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
-import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.login.Login;
@@ -405,9 +404,7 @@ public final class ClusterBroker implements Broker {
   @Override
   public CompletableFuture<Map<Long, RemovalForecast>> forecastRemovals(
       Map<QueueRef, QueueSettings> settings, long replyMs, long totalMs) {
-    return catalog().membership().level() < Release.LEVEL_5
-        ? CompletableFuture.completedFuture(Map.of())
-        : new RemovalForecasts(clients, replyMs, totalMs).run(settings);
+    return new RemovalForecasts(clients, replyMs, totalMs).run(settings);
   }
 
   @Override
