@@ -42,7 +42,7 @@ export async function restore(id: string, to = '', after = '') {
 function Happening({ entry }: { entry: Entry }) {
   const [first, last] = [moment(entry.time_ms / 1000), moment(entry.last_ms / 1000)]
   return (
-    <span class="told">
+    <span class="happening">
       {CAUSES[entry.cause] ?? `Removed because ${entry.reason}`}
       {typeof entry.user === 'string' && <> by <bdi>{entry.user || 'the operator'}</bdi></>}, {first === last ? first : `from ${first} to ${last}`}
     </span>

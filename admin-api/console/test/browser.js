@@ -463,7 +463,7 @@ await page.getByRole('row').filter({ hasText: capped }).filter({ hasText: 'Remov
 await page.getByLabel('Entries, the oldest first').selectOption('queue')
 await check('restore of all entries')
 await button('Restore 2 messages').click()
-await page.getByText(`Restored into ${capped}`).nth(1).waitFor()
+await page.getByText(`Restored into ${capped}`, { exact: true }).nth(1).waitFor()
 await api('DELETE', `queues/%2F/${capped}?forever=true`)
 
 // ---- the trash restores under another name, and drops for ever

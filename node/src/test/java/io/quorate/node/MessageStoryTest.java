@@ -146,7 +146,8 @@ class MessageStoryTest extends ThreeNodeFixture {
         "published",
         "stored b.nowhere",
         "expired_by_queue b.nowhere",
-        "dead_letter_unroutable b.nowhere");
+        "dead_letter_unroutable b.nowhere",
+        "trashed b.nowhere");
     assertThat(stories(api, "id=refused").get(0))
         .containsExactlyInAnyOrder("published", "refused b.full", "not_confirmed");
     assertThat(find("unroutable"))

@@ -165,6 +165,18 @@ class UnaskedRemovalsTest extends ThreeNodeFixture {
   }
 
   @Test
+  void aLowerLimitIsNamedAndItsCommandWorksOnceThePolicyIsGone() throws Exception {
+    declare("capped", null, numbers(10));
+    api.succeed(
+        "PUT", "policies/%2F/cap", "{\"pattern\":\"^capped$\",\"definition\":{\"max-length\":1}}");
+    awaitProblem("capped", "9 messages of the queue are in the trash, because a limit (max-length");
+
+    quorate.succeed("policy delete cap");
+    runNamedCommand(problemOf("capped"));
+    assertThat(drain("capped")).containsExactlyInAnyOrderElementsOf(numbers(10));
+  }
+
+  @Test
   void theUndoOfADeletionIsNoEntryOfTheBroker() throws Exception {
     declare("undone", Map.of("x-dead-letter-exchange", "nowhere"), List.of());
     fail("undone", "undone-1", false);

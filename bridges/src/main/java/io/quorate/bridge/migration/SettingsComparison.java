@@ -25,8 +25,8 @@ final class SettingsComparison {
   private static final int MAX_TEXTS = 50;
   private static final String DELIVERY_LIMIT = "delivery-limit";
   private static final String DEFAULT_LIMIT =
-      "RabbitMQ 3 sets no limit on the deliveries of a message, but Quorate drops or dead-letters it"
-          + " after 20, as RabbitMQ 4 does. In RabbitMQ, give the queue a policy with the"
+      "RabbitMQ 3 sets no limit on the deliveries of a message, but Quorate has the limit of 20"
+          + " that RabbitMQ 4 has, and then dead-letters the message or puts it into the trash. In RabbitMQ, give the queue a policy with the"
           + " delivery-limit that you want, such as 1000000 for practically none";
 
   /** The policies of one virtual host after the import. */

@@ -21,15 +21,15 @@ public record Advice(String reason, String remedy) {
       case DELIVERY_LIMIT ->
           new Advice(
               "deliveries failed until the delivery limit was reached",
-              "Repair the consumers, or raise delivery-limit");
+              "Repair the consumers or raise delivery-limit");
       case DEAD_LETTER_UNROUTABLE ->
           new Advice(
               "the dead-letter exchange was missing or had no matching binding",
-              "Declare the dead-letter exchange, and bind a queue to it");
+              "Declare the dead-letter exchange with a binding to a queue");
       case DEAD_LETTER_REFUSED ->
           new Advice(
               "a queue of the dead-letter exchange had no room",
-              "Make room in the dead-letter queue, or raise its limit");
+              "Make room in the dead-letter queue or raise its limit");
       case DEAD_LETTER_CYCLE ->
           new Advice(
               "the dead-letter exchanges form a cycle",
@@ -43,7 +43,7 @@ public record Advice(String reason, String remedy) {
       case NUMBER_REUSED ->
           new Advice(
               "the publisher used an x-sequence that the queue had seen before",
-              "Check that they are no duplicates, and give the publisher a new x-producer");
+              "Check that the publisher meant them as new messages");
       case REPEATED ->
           new Advice("a numbered producer repeated what the queue had already received", "");
       case UNROUTABLE ->
