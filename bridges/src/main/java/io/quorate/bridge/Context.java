@@ -47,6 +47,20 @@ public record Context(
     return new Intake(broker(), frontend.settings(), client(bridge, vhost), purpose);
   }
 
+  /** Whether the addresses of two sources lead to one broker, which its cluster name tells. */
+  public CompletableFuture<Boolean> isSameBroker(From one, From other) {
+    return brokerName(one).thenCombine(brokerName(other), String::equals);
+  }
+
+  private CompletableFuture<String> brokerName(From of) {
+    if (of.isLocal()) {
+      return CompletableFuture.completedFuture(broker().clusterName());
+    }
+    return connections.call(
+        network.choose(of.uris()),
+        connection -> String.valueOf(connection.getServerProperties().get("cluster_name")));
+  }
+
   /** Runs a task on the loop, unless the node has stopped. */
   public void post(Runnable task) {
     try {

@@ -129,13 +129,14 @@ public interface Hooks {
    */
   default void onRemoved(Connection connection) throws IOException {}
 
-  /** As {@link #onRemoved}, for a bridge without a remote end. */
-  default CompletableFuture<?> onRemovedLocally() {
-    return CompletableFuture.completedFuture(null);
+  /** Whether the bridge is to finish, as soon as it has forwarded all that it has got. */
+  default boolean isFinished() {
+    return false;
   }
 
   /**
-   * The bridge has reached its limit, and has closed its ends. Called again if the future fails.
+   * The bridge has reached its limit or {@link #isFinished}, and has closed its ends. Called again
+   * if the future fails.
    *
    * @return whether the bridge is done; otherwise it starts again
    */

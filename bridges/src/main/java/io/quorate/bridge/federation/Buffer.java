@@ -117,9 +117,8 @@ final class Buffer {
     repaired = repaired + MAX_REPAIRS < bound.size() ? repaired + MAX_REPAIRS : 0;
   }
 
-  synchronized void delete(Declarer upstream) throws IOException {
+  synchronized void stopInflow(Declarer upstream) throws IOException {
     upstream.deleteExchange(standIn);
     upstream.deleteExchange(regular);
-    upstream.deleteQueue(queue);
   }
 }

@@ -5,7 +5,6 @@ import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.From;
 import io.quorate.bridge.Hooks;
-import io.quorate.bridge.Parcel;
 import io.quorate.bridge.PlainTables;
 import io.quorate.bridge.To;
 import io.quorate.bridge.federation.Trail.Place;
@@ -17,7 +16,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 
 /** Brings the messages of an upstream exchange that the bindings of a federated one ask for. */
 record ExchangeLink(
@@ -25,6 +25,7 @@ record ExchangeLink(
     implements Hooks.Factory {
 
   private static final String TYPE = "exchange";
+  private static final long NOTE_SECONDS = 10;
 
   /** Several local bindings can need the same one upstream. */
   record Route(String key, Map<String, Object> arguments) {
@@ -80,20 +81,22 @@ record ExchangeLink(
     return upstreamName().equals(exchange.name()) ? name : name + ":" + exchange.name();
   }
 
+  BridgeSpec.Key key() {
+    return Federation.key(TYPE, exchange.vhost(), exchange.name(), upstream, upstreamName());
+  }
+
+  From source() {
+    Map<String, Object> arguments = upstream.isLocal() ? upstream.bufferArguments() : null;
+    return new From(upstream.uris(), upstream.user(), bufferName(), arguments, null, Map.of(), "");
+  }
+
   BridgeSpec toSpec() {
     String vhost = exchange.vhost();
     BridgeSpec.Options options = upstream.options();
     Map<String, Object> arguments = upstream.bufferArguments();
     return new BridgeSpec(
-        Federation.key(TYPE, vhost, exchange.name(), upstream, upstreamName()),
-        new From(
-            upstream.uris(),
-            upstream.user(),
-            bufferName(),
-            upstream.isLocal() ? arguments : null,
-            null,
-            Map.of(),
-            ""),
+        key(),
+        source(),
         To.exchange(Federation.here(vhost), exchange.name()),
         // A time to live does not apply to what a transit queue has taken from the buffer.
         upstream.isLocal() || arguments.containsKey("x-message-ttl") ? options : options.numbered(),
@@ -103,17 +106,21 @@ record ExchangeLink(
 
   @Override
   public Hooks create(Context context, BridgeSpec spec) {
+    // The note follows a change of the upstream even while the link is paused or cannot connect.
+    if (LinkNote.exists(context.broker().catalog(), this)
+        && federation.linksWithQueue(bufferName()).contains(this)) {
+      context.then(LinkNote.write(context.broker(), this), done -> {}, nextStartRepeatsIt -> {});
+    }
     return new Running(context);
   }
 
-  private final class Running implements Hooks {
+  private final class Running extends Forwarding {
     private final Context context;
     private final Buffer buffer = new Buffer(ExchangeLink.this);
     private final LocalBuffer localBuffer;
-    private volatile Place there = new Place(cluster, upstream.vhost());
-    private String uri = upstream.givenUris().get(0).toString();
 
     Running(Context context) {
+      super(ExchangeLink.this);
       this.context = context;
       this.localBuffer = new LocalBuffer(context, ExchangeLink.this);
     }
@@ -127,8 +134,9 @@ record ExchangeLink(
       if (Federation.lacksName(context.broker(), upstream)) {
         throw new IOException(Federation.NEEDS_NAME);
       }
+      super.prepare(connection);
+      writeNote();
       try (Declarer declarer = new Declarer(connection)) {
-        there = new Place(declarer.clusterName(), upstream.vhost());
         declarer.declare(
             new NewQueue(
                 buffer.lockName(), false, true, false, Map.of(Upstream.PURPOSE, "federation")));
@@ -142,21 +150,21 @@ record ExchangeLink(
       }
     }
 
+    private void writeNote() throws IOException {
+      try {
+        LinkNote.write(context.broker(), ExchangeLink.this)
+            .orTimeout(NOTE_SECONDS, TimeUnit.SECONDS)
+            .join();
+      } catch (CompletionException e) {
+        throw new IOException("cannot note the link in this cluster: " + Context.reason(e), e);
+      }
+    }
+
     @Override
     public boolean isWanted() {
       if (upstream.isLocal()) {
         localBuffer.follow();
       }
-      return true;
-    }
-
-    @Override
-    public CompletableFuture<?> onRemovedLocally() {
-      return localBuffer.delete();
-    }
-
-    @Override
-    public boolean keepsSource() {
       return true;
     }
 
@@ -182,43 +190,6 @@ record ExchangeLink(
     @Override
     public String problem() {
       return localBuffer.problem();
-    }
-
-    @Override
-    public boolean cleansUp() {
-      return upstream.cleansUp();
-    }
-
-    @Override
-    public void onRemoved(Connection connection) throws IOException {
-      try (Declarer declarer = new Declarer(connection)) {
-        buffer.delete(declarer);
-      }
-    }
-
-    @Override
-    public void onOpen(String sourceUri, String destinationUri) {
-      uri = upstream.shown(sourceUri);
-    }
-
-    @Override
-    public Map<String, String> details() {
-      String problem = localBuffer.problem();
-      return problem.isEmpty() ? Map.of("uri", uri) : Map.of("uri", uri, "error", problem);
-    }
-
-    @Override
-    public boolean rewrite(Parcel parcel) {
-      if (!Trail.mayEnter(parcel.properties().headers(), here(), upstream.maxHops())) {
-        return false;
-      }
-      if (!upstream.trustsUserId()) {
-        parcel.removeUserId();
-      }
-      parcel.editHeaders(
-          headers ->
-              Trail.passExchange(headers, uri, exchange.name(), parcel.isRedelivered(), there));
-      return true;
     }
   }
 }

@@ -15,9 +15,11 @@ import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Plans a link for each upstream of each federated exchange and queue. */
@@ -33,6 +35,14 @@ public final class Federation implements Planner {
   final Demand demand = new Demand();
   final LocalBindings bindings = new LocalBindings();
   private final FederatedQueues queues = new FederatedQueues();
+
+  /** The links of the exchanges in the latest plan, by the name of their queue upstream. */
+  private Map<String, List<ExchangeLink>> byQueue = Map.of();
+
+  /** Whether a parameter is the note of a link, which users neither set nor see. */
+  public static boolean isNote(ParameterDefinition parameter) {
+    return parameter.vhost().isEmpty() && parameter.component().equals(LinkNote.COMPONENT);
+  }
 
   static boolean lacksName(Broker broker, Upstream upstream) {
     return !upstream.isLocal() && broker.clusterName().equals(DEFAULT_NAME);
@@ -66,18 +76,21 @@ public final class Federation implements Planner {
   public List<BridgeSpec> plan(Broker broker) {
     Catalog catalog = broker.catalog();
     Map<String, Upstreams> all = Upstreams.of(catalog);
-    List<BridgeSpec> specs = new ArrayList<>();
+    List<ExchangeLink> links = new ArrayList<>();
     all.forEach(
         (vhost, upstreams) -> {
           for (ExchangeDefinition exchange : catalog.exchanges(vhost)) {
             if (!exchange.internal() && !exchange.name().isEmpty()) {
               for (Upstream upstream : upstreams.of(catalog.policy(exchange))) {
-                specs.add(
-                    new ExchangeLink(this, upstream, exchange, broker.clusterName()).toSpec());
+                links.add(new ExchangeLink(this, upstream, exchange, broker.clusterName()));
               }
             }
           }
         });
+    byQueue = links.stream().collect(Collectors.groupingBy(ExchangeLink::bufferName));
+    List<BridgeSpec> specs = new ArrayList<>();
+    links.forEach(link -> specs.add(link.toSpec()));
+    specs.addAll(planRemoved(catalog, links));
     for (QueueDefinition queue : all.isEmpty() ? List.<QueueDefinition>of() : queues.of(catalog)) {
       Upstreams upstreams = all.get(queue.vhost());
       if (upstreams != null && canBeFederated(queue)) {
@@ -87,6 +100,27 @@ public final class Federation implements Planner {
       }
     }
     return specs;
+  }
+
+  private List<BridgeSpec> planRemoved(Catalog catalog, List<ExchangeLink> links) {
+    Set<String> inUse = links.stream().map(LinkNote::name).collect(Collectors.toSet());
+    Set<BridgeSpec.Key> taken =
+        links.stream().map(ExchangeLink::key).collect(Collectors.toCollection(HashSet::new));
+    List<BridgeSpec> specs = new ArrayList<>();
+    for (ParameterDefinition parameter : catalog.parameters()) {
+      if (isNote(parameter) && !inUse.contains(parameter.name())) {
+        LinkNote note = new LinkNote(parameter);
+        BridgeSpec spec = new RemovedLink(note.toLink(this, catalog), note).toSpec(taken);
+        taken.add(spec.key());
+        specs.add(spec);
+      }
+    }
+    return specs;
+  }
+
+  /** For the loop. It leaves out the removed links. */
+  List<ExchangeLink> linksWithQueue(String name) {
+    return byQueue.getOrDefault(name, List.of());
   }
 
   /** No upstream has a queue with a server's name, and the readers of a stream take nothing. */

@@ -9,6 +9,8 @@ import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.TransitQueue;
 import io.quorate.raftqueue.api.message.DeleteCondition;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +22,7 @@ import java.util.concurrent.TimeUnit;
  * As {@link Buffer}, for an upstream in this cluster. Its bindings can be read here, so only the
  * difference is made. For the bridges' thread.
  */
-final class LocalBuffer {
+final class LocalBuffer implements Backlog {
 
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -61,7 +63,10 @@ final class LocalBuffer {
     if (isDue && !isBusy) {
       isBusy = true;
       version = latest;
-      context.then(completedFuture(true).thenCompose(go -> step()), done -> end(""), this::end);
+      context.then(
+          LinkNote.write(context.broker(), link).thenComposeAsync(noted -> step(), context::post),
+          done -> end(""),
+          this::end);
     }
   }
 
@@ -98,11 +103,42 @@ final class LocalBuffer {
     return CompletableFuture.allOf(changes.toArray(CompletableFuture<?>[]::new));
   }
 
-  CompletableFuture<?> delete() {
-    return context.broker().catalog().vhost(vhost) == null
+  @Override
+  public CompletableFuture<?> stopInflow() {
+    return context.broker().catalog().exchange(vhost, through) == null
         ? completedFuture(true)
-        : completedFuture(true)
-            .thenCompose(go -> operations().deleteExchange(through, false))
-            .thenCompose(done -> operations().deleteQueue(link.bufferName(), DeleteCondition.NONE));
+        : operations().deleteExchange(through, false);
+  }
+
+  @Override
+  public CompletableFuture<State> state() {
+    QueueDefinition queue = context.broker().catalog().queue(vhost, link.bufferName());
+    return queue == null
+        ? completedFuture(State.GONE)
+        : context
+            .broker()
+            .stats(queue.ref())
+            .thenApply(stats -> stats.ready() > 0 ? State.FILLED : State.EMPTY);
+  }
+
+  @Override
+  public CompletableFuture<State> deleteIfEmpty() {
+    Catalog catalog = context.broker().catalog();
+    QueueDefinition queue = catalog.queue(vhost, link.bufferName());
+    if (queue == null) {
+      return completedFuture(State.GONE);
+    } else if (TransitQueue.of(queue, catalog.transitQueues()) != null) {
+      return completedFuture(State.EMPTY); // the upstream has had an address until just now
+    }
+    return context
+        .broker()
+        .stats(queue.ref())
+        .thenCompose(
+            stats ->
+                stats.messages() > 0
+                    ? completedFuture(State.FILLED)
+                    : operations()
+                        .deleteQueue(queue.name(), DeleteCondition.of(true, true))
+                        .thenApply(none -> State.GONE));
   }
 }

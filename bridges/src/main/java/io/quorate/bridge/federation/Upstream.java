@@ -13,12 +13,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * An upstream, with the keys that an upstream set has replaced.
  *
+ * @param keys from which it was read, with their secrets
  * @param user whose rights a link has in a virtual host of this cluster; empty for all rights
  * @param exchange null for the name of the federated exchange; {@code queue} likewise
  * @param bufferArguments of the queue that an exchange's link declares upstream
  */
 record Upstream(
     String name,
+    Object keys,
     List<BridgeUri> givenUris,
     String ownVhost,
     String user,
@@ -55,7 +57,7 @@ record Upstream(
     if (uris.get(0).isHttp()) {
       throw keys.invalid("uri", "amqp:// or amqps://");
     }
-    return of(parameter, uris, keys);
+    return of(parameter.withValue(value), uris, keys);
   }
 
   /** Reads all keys but {@code uri}. */
@@ -69,6 +71,7 @@ record Upstream(
     Upstream upstream =
         new Upstream(
             parameter.name(),
+            parameter.value(),
             uris,
             parameter.vhost(),
             parameter.user(),

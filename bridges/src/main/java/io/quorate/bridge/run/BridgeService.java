@@ -8,6 +8,7 @@ import io.quorate.bridge.BridgeSpec.Key;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.Note;
 import io.quorate.bridge.Planner;
+import io.quorate.bridge.federation.Federation;
 import io.quorate.bridge.transit.Transits;
 import io.quorate.frontend.core.connection.FrontendContext;
 import io.quorate.raftqueue.api.Broker;
@@ -254,7 +255,7 @@ public final class BridgeService implements Bridges, AutoCloseable {
   /** The note of a deleted shovel stays for as long as its source cannot be reached. */
   private boolean countsTowardsLimit(ParameterDefinition parameter) {
     Key shovel = Note.keyOf(parameter);
-    return shovel == null || Cleanup.isDeleted(broker, shovel);
+    return shovel == null ? !Federation.isNote(parameter) : Cleanup.isDeleted(broker, shovel);
   }
 
   // ---- across nodes

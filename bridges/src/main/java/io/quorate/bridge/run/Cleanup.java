@@ -8,7 +8,6 @@ import io.quorate.bridge.From;
 import io.quorate.bridge.Hooks;
 import io.quorate.bridge.Note;
 import io.quorate.bridge.Source.Leftover;
-import io.quorate.bridge.To;
 import io.quorate.bridge.amqp091.SourceDeclarations;
 import io.quorate.bridge.local.LocalSource;
 import io.quorate.bridge.net.BridgeUri;
@@ -16,7 +15,6 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.system.PlainText;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -100,18 +98,7 @@ final class Cleanup {
   }
 
   private CompletableFuture<Boolean> isSameBroker(BridgeSpec other) {
-    return brokerName(spec).thenCombine(brokerName(other), String::equals);
-  }
-
-  private CompletableFuture<String> brokerName(BridgeSpec of) {
-    if (of.source().isLocal()) {
-      return completedFuture(context.broker().clusterName());
-    }
-    return context
-        .connections()
-        .call(
-            context.network().choose(of.source().uris()),
-            connection -> String.valueOf(connection.getServerProperties().get("cluster_name")));
+    return context.isSameBroker(spec.source(), other.source());
   }
 
   private Set<Leftover> leftovers(boolean isSameBroker) {
@@ -145,24 +132,17 @@ final class Cleanup {
             ? LocalSource.remove(context, spec, what)
             : SourceDeclarations.remove(context, spec, what);
     CompletableFuture<?> ofHooks = CompletableFuture.completedFuture(null);
-    List<BridgeUri> uris =
-        spec.source().isLocal() && spec.destination() instanceof To to
-            ? to.uris()
-            : spec.source().uris();
     if (what.contains(Leftover.QUEUE) && hooks.cleansUp()) {
       ofHooks =
           isQueueShared()
-              .thenCompose(isShared -> isShared ? completedFuture(null) : removeOfHooks(uris));
+              .thenCompose(isShared -> isShared ? completedFuture(null) : removeOfHooks());
     }
     context.then(CompletableFuture.allOf(ofSource, ofHooks), done -> finish(), this::onFailed);
   }
 
-  private CompletableFuture<Void> removeOfHooks(List<BridgeUri> uris) {
-    CompletableFuture<?> removed =
-        uris.get(0).isLocal()
-            ? hooks.onRemovedLocally()
-            : context.connections().run(context.network().choose(uris), hooks::onRemoved);
-    return removed.thenAccept(done -> {});
+  private CompletableFuture<Void> removeOfHooks() {
+    BridgeUri uri = context.network().choose(spec.source().uris());
+    return context.connections().run(uri, hooks::onRemoved).thenAccept(done -> {});
   }
 
   /** A link to the same broker under another upstream's name goes on with this one's backlog. */

@@ -73,6 +73,7 @@ final class Run {
 
   private boolean hasTurn;
   private boolean isStopping;
+  private boolean isFinishing;
   private boolean isPauseDeferred;
   private boolean hasTimer;
   private boolean wasOpen;
@@ -170,7 +171,7 @@ final class Run {
   }
 
   private void onEnded(Work.End end) {
-    if (end == Work.End.FINISHED) {
+    if (end == Work.End.FINISHED || (isFinishing && !isStopping)) {
       finish();
     }
   }
@@ -219,6 +220,11 @@ final class Run {
     }
     if (collector.hasTried() || isStopping) {
       work.step();
+    }
+    // A blocked bridge can keep messages, and giving them back would count as a delivery.
+    if (!isFinishing && hooks.isFinished() && work.held() == 0 && work.state() == State.RUNNING) {
+      isFinishing = true;
+      work.stop();
     }
     if (isPauseDeferred && !work.holdsSource()) {
       isPauseDeferred = false;
