@@ -26,7 +26,7 @@ public final class RetainedExchange {
   /** The name of the exchange and of the queue. */
   public static final String NAME = InternalQueues.MQTT_RETAINED;
 
-  /** The queue drops the oldest retained message beyond this number of topics. */
+  /** The queue refuses a retained message for a new topic beyond this number of topics. */
   public static final int MAX_TOPICS = 1_000_000;
 
   /** In the first octet of a stored MQTT message: it is a copy of a retained message. */

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.queue.leader.limits;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.KeyRule;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.DeduplicationKeys;
@@ -51,6 +52,10 @@ public final class KeyLimit {
     if (own > 0
         && length.wouldDrop(settings, MessageStore.payload(enqueue.getMessage()))
         && enqueue.getDelayMs() == 0) {
+      if (hasRetainedMessages() && !isLostIfRefused(enqueue)) {
+        logRefusal("it has as many retained MQTT messages as it may: remove some");
+        return false;
+      }
       own = 0; // it takes the place of the oldest message
     }
     long bytes = (proposed + 1) * own + bytesOfDeduplication(rule, proposed + 1);
@@ -60,13 +65,20 @@ public final class KeyLimit {
     boolean isAdmitted = hasRoom.test(bytes);
     refusedBytes = isAdmitted ? 0 : own + bytesOfDeduplication(rule, 1);
     if (!isAdmitted) {
-      logRefusal();
+      logRefusal(
+          "its memory for keys is used up: consume its messages, make its deduplication window smaller, or give the nodes a larger heap");
     }
     return isAdmitted;
   }
 
   public boolean isRefusing() {
     return refusedBytes > 0 && !hasRoom.test(refusedBytes);
+  }
+
+  /** No publisher has chosen the length limit of that queue, so it must push out no topic. */
+  private boolean hasRetainedMessages() {
+    QueueDefinition definition = queue.definition();
+    return definition != null && definition.role() == QueueRole.RETAINED;
   }
 
   /** Nobody would send a committed message again, or a dead letter that its queue does not keep. */
@@ -97,14 +109,15 @@ public final class KeyLimit {
         * DeduplicationKeys.KEY_BYTES;
   }
 
-  private void logRefusal() {
+  private void logRefusal(String why) {
     QueueDefinition definition = queue.clusterTimeMs() < nextLogMs ? null : queue.definition();
     if (definition != null) {
       nextLogMs = queue.clusterTimeMs() + LOG_INTERVAL_MS;
       LOG.warn(
-          "queue '{}' in virtual host '{}' refuses messages with new keys, since its memory for keys is used up: consume its messages, make its deduplication window smaller, or give the nodes a larger heap",
+          "queue '{}' in virtual host '{}' refuses messages with new keys, since {}",
           definition.name(),
-          definition.vhost());
+          definition.vhost(),
+          why);
     }
   }
 }
