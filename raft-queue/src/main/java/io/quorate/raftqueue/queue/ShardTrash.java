@@ -224,7 +224,12 @@ public final class ShardTrash {
     if (change.hasAddition()) {
       Intake intake = intake(change.getAddition().getLabel(), nowMs);
       MessageStore.Content content = MessageStore.content(change.getAddition().getMessage(), 1);
-      intake.add(content, Placement.getDefaultInstance(), 0);
+      Placement times =
+          Placement.newBuilder()
+              .setReadyAtMs(change.getAddition().getReadyAtMs())
+              .setExpiresAtMs(change.getAddition().getExpiresAtMs())
+              .build();
+      intake.add(content, times, 0);
       intake.end();
     }
     for (long number : change.getNumbersList()) {

@@ -11,10 +11,13 @@ import io.quorate.frontend.core.metrics.FrontendMetrics;
 import io.quorate.frontend.core.routing.Router;
 import io.quorate.frontend.core.socket.EventQueue;
 import io.quorate.frontend.message.ArrivalTimes;
+import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.Publication;
+import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.access.Access;
+import io.quorate.raftqueue.api.catalog.DelayHeader;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -24,10 +27,12 @@ import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.api.rights.AnswerPendingException;
 import io.quorate.raftqueue.api.stats.MessageEvent;
+import io.quorate.raftqueue.api.trash.TrashNames;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -189,7 +194,10 @@ public final class Publishing {
     private final long startNanos;
     private boolean isConfirmable;
     private @Nullable Completion span;
-    private boolean isCancellation;
+
+    /** Whether UNROUTED is no surprise: it is a cancellation, or it has gone to the trash. */
+    private boolean needsNoQueue;
+
     private long mark;
     private volatile Outcome outcome = Outcome.UNKNOWN;
 
@@ -253,9 +261,9 @@ public final class Publishing {
       publishing.countAnswer(startNanos);
       if (outcome == Outcome.UNKNOWN) {
         publishing.endpoint.shutDown();
-      } else if (outcome == Outcome.UNROUTED && isCancellation) {
+      } else if (outcome == Outcome.UNROUTED && needsNoQueue) {
         count(outcome);
-        onUnroutable(); // it has found nothing, and a nack would make its publisher repeat it
+        onUnroutable(); // a nack would make its publisher repeat it
       } else {
         count(outcome);
         onAnswered(outcome);
@@ -277,8 +285,13 @@ public final class Publishing {
     answer.mark = marked.getMark();
     answer.isConfirmable = isConfirmable;
     answer.span = tap.beginSpan(message, queues);
-    answer.isCancellation = options.isCancellation();
-    if (queues.isEmpty()) {
+    answer.needsNoQueue = options.isCancellation() || queues.isEmpty();
+    if (queues.isEmpty() && !answer.isReturned() && awaitsLaterBinding(marked, options)) {
+      keepInTrash(marked, options)
+          .whenComplete(
+              (kept, error) -> answer.done(error == null ? Outcome.UNROUTED : Outcome.REJECTED));
+      return;
+    } else if (queues.isEmpty()) {
       answer.count(Outcome.UNROUTED);
       answer.onUnroutable();
       return;
@@ -292,6 +305,21 @@ public final class Publishing {
       broker.publish(stamped, options, queues, then);
     }
     flowControl.charge(message, queues);
+  }
+
+  /** RabbitMQ's plugin routes when the delay ends, so its publishers count on later bindings. */
+  private boolean awaitsLaterBinding(Message message, PublishOptions options) {
+    if (options.delayMs() == 0 || options.isCancellation()) {
+      return false;
+    }
+    PublishedMessage published = PublishedMessage.of(BasicFormat.convert(message));
+    return DelayHeader.passesDelayingExchange(
+        broker.catalog(), user.vhost(), message.getExchange(), published.routingKeys(), published);
+  }
+
+  private CompletableFuture<Void> keepInTrash(Message message, PublishOptions options) {
+    String name = TrashNames.of("exchange", message.getExchange());
+    return broker.trash().keepDelayed(user.vhost(), name, message, options);
   }
 
   /**
@@ -347,6 +375,7 @@ public final class Publishing {
       return CompletableFuture.failedFuture(e);
     }
     List<Commit.Publish> routed = new ArrayList<>();
+    List<Supplier<CompletableFuture<Void>>> forTrash = new ArrayList<>();
     long bytes = 0;
     for (Transaction.HeldMessage held : messages) {
       List<QueueRef> queues = router.existing(held.queues());
@@ -355,6 +384,10 @@ public final class Publishing {
       if (queues.isEmpty()) {
         tap.watch().countUnroutable(held.mandatory());
         onUnroutable.accept(held);
+        if (!held.mandatory() && awaitsLaterBinding(marked, held.options())) {
+          forTrash.add(() -> keepInTrash(marked, held.options()));
+          bytes += held.sizeBytes();
+        }
       } else {
         Message stamped = arrivals.stamp(marked);
         boolean needsQueue = held.mandatory() && isOneReplicated(queues);
@@ -370,7 +403,7 @@ public final class Publishing {
     flowControl.onPublish(inFlight);
     Commit commit = new Commit(routed, transaction.releases(), ofStreams.offsets());
     int acked = transaction.acceptedCount();
-    CompletableFuture<Void> committed = broker.commit(commit);
+    CompletableFuture<Void> committed = withTrash(broker.commit(commit), forTrash);
     flowControl.charge(commit);
     tap.onCommit(routed, committed);
     events.post(
@@ -385,6 +418,17 @@ public final class Publishing {
           }
         });
     return ofStreams.await(committed, events);
+  }
+
+  /** A transaction that is refused leaves nothing in the trash. */
+  private static CompletableFuture<Void> withTrash(
+      CompletableFuture<Void> committed, List<Supplier<CompletableFuture<Void>>> forTrash) {
+    return forTrash.isEmpty()
+        ? committed
+        : committed.thenCompose(
+            done ->
+                CompletableFuture.allOf(
+                    forTrash.stream().map(Supplier::get).toArray(CompletableFuture<?>[]::new)));
   }
 
   /**

@@ -15,10 +15,12 @@ import io.quorate.message.v1.SavedPart;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.catalog.PolicyChoice;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.SavedQueue;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.api.trash.Trash;
 import io.quorate.raftqueue.api.trash.TrashEntry;
 import io.quorate.raftqueue.api.trash.UnaskedRemoval;
@@ -291,6 +293,26 @@ public final class ClusterTrash implements Trash, AutoCloseable {
   @Override
   public CompletableFuture<Void> keep(
       String vhost, String name, TrashEntry.Cause cause, List<Message> messages) {
+    return add(vhost, name, cause, messages, TrashChange.Addition.getDefaultInstance());
+  }
+
+  @Override
+  public CompletableFuture<Void> keepDelayed(
+      String vhost, String name, Message message, PublishOptions options) {
+    long readyAtMs = node.clock().millis() + options.delayMs();
+    TrashChange.Addition.Builder times = TrashChange.Addition.newBuilder().setReadyAtMs(readyAtMs);
+    if (options.ttlMs() != QueueSettings.UNLIMITED) {
+      times.setExpiresAtMs(readyAtMs + options.ttlMs());
+    }
+    return add(vhost, name, TrashEntry.Cause.UNROUTABLE, List.of(message), times.build());
+  }
+
+  private CompletableFuture<Void> add(
+      String vhost,
+      String name,
+      TrashEntry.Cause cause,
+      List<Message> messages,
+      TrashChange.Addition times) {
     List<Integer> all = shards().stream().sorted().toList();
     int shard = all.get(Math.floorMod(name.hashCode(), all.size()));
     TrashLabel label = labels.ofName(vhost, name, shard, Disposal.Cause.valueOf(cause.name()));
@@ -299,7 +321,8 @@ public final class ClusterTrash implements Trash, AutoCloseable {
     }
     return CompletableFuture.allOf(
         messages.stream()
-            .map(message -> client.add(shard, label, message))
+            .map(
+                message -> client.add(shard, times.toBuilder().setLabel(label).setMessage(message)))
             .toArray(CompletableFuture<?>[]::new));
   }
 

@@ -6,9 +6,7 @@ import io.quorate.link.v1.TrashQuery;
 import io.quorate.link.v1.TrashReply;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.TrashChange;
-import io.quorate.log.v1.TrashLabel;
 import io.quorate.log.v1.TrashSummary;
-import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
@@ -85,9 +83,9 @@ record TrashClient(Map<Integer, ShardClient> clients) {
   }
 
   /** Like a publish, it waits for as long as the shard has no leader. */
-  CompletableFuture<Void> add(int shard, TrashLabel label, Message message) {
+  CompletableFuture<Void> add(int shard, TrashChange.Addition.Builder addition) {
     Operation.Builder operation = Operation.newBuilder();
-    operation.getTrashBuilder().getAdditionBuilder().setLabel(label).setMessage(message);
+    operation.getTrashBuilder().setAddition(addition);
     CompletableFuture<Outcome> outcome = new CompletableFuture<>();
     client(shard).send(operation.build(), outcome::complete);
     return outcome.thenAccept(

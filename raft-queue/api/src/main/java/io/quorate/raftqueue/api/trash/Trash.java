@@ -6,6 +6,7 @@ import io.quorate.message.v1.SavedPart;
 import io.quorate.raftqueue.api.catalog.PolicyChoice;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.SavedQueue;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -107,6 +108,10 @@ public interface Trash {
    */
   CompletableFuture<Void> keep(
       String vhost, String name, TrashEntry.Cause cause, List<Message> messages);
+
+  /** As {@link #keep}, for an unroutable message whose delay and time to live outlast a restore. */
+  CompletableFuture<Void> keepDelayed(
+      String vhost, String name, Message message, PublishOptions options);
 
   // ---- queues from a backup
 
