@@ -159,7 +159,7 @@ final class BrowserLink extends Link {
       credit--;
       deliveryCount++;
       Message shown =
-          Objects.requireNonNull(transformation).apply(message.getDelivery().getMessage());
+          Objects.requireNonNull(transformation).show(message.getDelivery().getMessage());
       OutgoingMessages.Encoded encoded = new OutgoingMessages.Encoded(message.getDelivery(), shown);
       session.outgoing().send(this, encoded.head, encoded.body, null, 0);
     }

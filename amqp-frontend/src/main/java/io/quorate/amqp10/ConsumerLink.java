@@ -384,7 +384,13 @@ final class ConsumerLink extends Link {
         return;
       }
       Delivery next = unsent.element();
-      OutgoingMessages.Encoded message = new OutgoingMessages.Encoded(next, shown(next));
+      Message shown = shown(next);
+      if (shown == null) {
+        unsent.remove();
+        session.requestFlush();
+        continue;
+      }
+      OutgoingMessages.Encoded message = new OutgoingMessages.Encoded(next, shown);
       if (message.size() > maxMessageBytes) {
         failTooLarge(message.size());
       } else {
@@ -393,9 +399,9 @@ final class ConsumerLink extends Link {
     }
   }
 
-  private Message shown(Delivery delivery) {
-    Message message = subscription().transform(delivery);
-    return subscription().isOfStream()
+  private @Nullable Message shown(Delivery delivery) {
+    Message message = subscription().transform(delivery, session.acks());
+    return message != null && subscription().isOfStream()
         ? StreamEntries.withOffset(message, delivery.getPosition())
         : message;
   }

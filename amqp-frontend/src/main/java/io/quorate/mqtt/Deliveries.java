@@ -226,7 +226,8 @@ final class Deliveries {
     Publish message = MqttFormat.read(stored, now);
     Match match = message == null ? null : match(consumer, message, delivery);
     if (message == null || match == null) {
-      DropReason reason = message == null ? DropReason.INVALID_TOPIC : whyUnmatched(message);
+      DropReason reason =
+          message == null ? DropReason.INVALID_TOPIC : whyUnmatched(message, stored);
       consumer.drop(delivery, reason, acks);
       return true;
     }
@@ -264,7 +265,10 @@ final class Deliveries {
     if (qos > 0 && (unacked.containsKey(packetId) || handshakes.isReceived(packetId))) {
       return false;
     }
-    Message transformed = consumer.transform(delivery);
+    Message transformed = consumer.transform(delivery, acks);
+    if (transformed == null) {
+      return true;
+    }
     @SuppressWarnings("ReferenceEquality") // the same object without a transformation
     Publish sent = transformed == stored ? message : MqttFormat.transformed(message, transformed);
     if (!write(sent, match, qos, packetId, delivery)) {
@@ -298,9 +302,12 @@ final class Deliveries {
     return isStale ? DropReason.OUTDATED : null;
   }
 
-  private DropReason whyUnmatched(Publish message) {
-    return subscriptions.anyNoLocal() && subscriptions.match(message.topic(), false) != null
-        ? DropReason.NO_LOCAL
+  private DropReason whyUnmatched(Publish message, Message stored) {
+    if (subscriptions.anyNoLocal() && subscriptions.match(message.topic(), false) != null) {
+      return DropReason.NO_LOCAL;
+    }
+    return MqttFormat.isForNewSubscription(stored)
+        ? DropReason.UNSUBSCRIBED
         : DropReason.NO_SUBSCRIPTION;
   }
 

@@ -59,12 +59,16 @@ final class Deliveries {
   }
 
   private void write(Subscriber to, Delivery delivery) {
+    Message transformed = to.transform(delivery, acks);
+    if (transformed == null) {
+      return;
+    }
     String id = to.tag + SEPARATOR + connection.session() + SEPARATOR + ++lastDelivery;
     if (!to.isAutoAck) {
       to.unacked.add(lastDelivery, to.acks(), delivery.getPosition());
       to.unsettled++;
     }
-    Message message = BasicFormat.convert(to.transform(delivery));
+    Message message = BasicFormat.convert(transformed);
     Map<String, String> headers = new LinkedHashMap<>();
     if (to.tag.startsWith(Subscriber.BY_ID)) {
       headers.put("subscription", Subscriber.name(to.tag));

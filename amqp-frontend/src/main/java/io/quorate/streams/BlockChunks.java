@@ -140,7 +140,7 @@ final class BlockChunks {
 
   private Message writeEntry(ByteArrayWriter out, StreamRecords records) {
     Message message =
-        Objects.requireNonNullElseGet(carried, () -> transformation.apply(records.message()));
+        Objects.requireNonNullElseGet(carried, () -> transformation.show(records.message()));
     StreamEntries.write(out, message);
     return message;
   }

@@ -465,11 +465,11 @@ class QueueSettingsTest extends ChannelFixture {
   }
 
   @Test
-  void a_message_whose_transformation_fails_is_delivered_unchanged() throws Exception {
+  void a_message_is_delivered_unchanged_if_steps_that_hide_nothing_fail() throws Exception {
     declare(Map.of());
     PolicyDefinition policy =
         new PolicyDefinition(
-            "/", name, false, "^" + name + "$", "queues", 0, Map.of("transform", "remove body.a"));
+            "/", name, false, "^" + name + "$", "queues", 0, Map.of("transform", "set body.a = 1"));
     broker.queues().changeCatalog(new CatalogChange.PutPolicy(policy)).get(10, TimeUnit.SECONDS);
     publish("no JSON");
     GetResponse got = channel.basicGet(name, true);

@@ -244,8 +244,8 @@ class RabbitMqStreamClientTest {
             new PolicyDefinition("/", stream, false, "^" + stream + "$", "streams", 0, steps)));
     publish(
         client.producerBuilder().stream(stream).subEntrySize(2).build(),
-        List.of("{\"a\":1,\"b\":2}", "{\"a\":3,\"b\":4}", "{\"a\":5}"));
+        List.of("{\"a\":1,\"b\":2}", "{\"a\":3,\"b\":4}", "{\"a\":5,}", "{\"a\":6}"));
     reader(OffsetSpecification.offset(1)).build();
-    assertThat(bodies(2)).containsExactly("{\"b\":4}", "{}");
+    assertThat(bodies(3)).containsExactly("{\"b\":4}", "", "{}");
   }
 }

@@ -11,6 +11,8 @@ enum Discard {
   INVALID(Fate.REJECTED),
   /** The last retry of a webhook has failed, and its queue has a dead-letter exchange. */
   GIVEN_UP(Fate.REJECTED),
+  /** See {@link Source.Listener#onWithheld}. */
+  TRANSFORMATION_FAILED(Fate.REJECTED),
   /** No binding of a federated exchange matches it, so it is like any publish without one. */
   UNWANTED(Fate.ACKED),
   /** It has made the {@code max-hops} of its upstream, or has been in this exchange before. */

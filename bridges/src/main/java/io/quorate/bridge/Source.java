@@ -35,6 +35,9 @@ public interface Source {
     /** A delivery is no message. The parcel only serves to reject it. */
     void onUnreadable(Parcel parcel, String reason);
 
+    /** The transformation of a local queue has failed, and was to hide parts of the message. */
+    void onWithheld(Parcel parcel);
+
     /** A message exceeds {@link HeldMemory#MAX_MESSAGE_BYTES}. The parcel lacks its body. */
     void onTooLarge(Parcel parcel, String reason);
 

@@ -774,6 +774,13 @@ public final class Transfer implements Work {
     }
 
     @Override
+    public void onWithheld(Parcel parcel) {
+      if (accept(parcel)) {
+        discard(parcel, Discard.TRANSFORMATION_FAILED);
+      }
+    }
+
+    @Override
     public void onTooLarge(Parcel parcel, String reason) {
       if (options.onInvalid() != BridgeSpec.OnInvalid.REJECT) {
         onUnreadable(parcel, reason);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import io.quorate.testing.Polling;
+import java.net.URLEncoder;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -87,6 +88,39 @@ class FederationChangeTest {
 
       channel.basicCancel(consumer);
       Polling.await(() -> !api.succeed("GET", "queues?columns=name", "").contains(far));
+    } finally {
+      api.succeed("DELETE", "parameters/federation-upstream/%2F/" + name, "");
+    }
+  }
+
+  @Test
+  void aCopyThatNoBindingWantsAnyMoreIsLikeAnUnroutablePublish() throws Exception {
+    String name = "f" + ++count;
+    try (Connection connection = nodes.connect(1)) {
+      Channel channel = connection.createChannel();
+      channel.confirmSelect();
+      channel.exchangeDeclare(name, "direct", true);
+      channel.exchangeDeclare(name + "-up", "direct", true);
+      channel.queueDeclare(name, true, false, false, null);
+      channel.queueBind(name, name, "wanted");
+      api.succeed(
+          "PUT",
+          "policies/%2F/" + name,
+          "{'pattern':'^%s$','definition':{'federation-upstream':'%s'},'apply-to':'exchanges'}"
+              .formatted(name, name));
+      putUpstream(name, "'uri':'amqp://'");
+      String bindings = "exchanges/%2F/" + name + "-up/bindings/source";
+      Polling.await(() -> api.succeed("GET", bindings, "").contains("federation"));
+      String buffer = "federation: %s-up -> london:%s".formatted(name, name);
+      channel.queueBind(buffer, name + "-up", "unwanted");
+      channel.basicPublish(name + "-up", "unwanted", null, new byte[0]);
+      channel.basicPublish(name + "-up", "wanted", null, new byte[0]);
+      channel.waitForConfirmsOrDie(60_000);
+
+      String path = "queues/%2F/" + URLEncoder.encode(buffer, UTF_8).replace("+", "%20");
+      Polling.await(() -> api.get(path).get("messages").getAsInt() == 0);
+      Polling.await(() -> channel.messageCount(name) == 1);
+      assertThat(api.succeed("GET", "quorate/v1/trash", "")).doesNotContain("unroutable");
     } finally {
       api.succeed("DELETE", "parameters/federation-upstream/%2F/" + name, "");
     }

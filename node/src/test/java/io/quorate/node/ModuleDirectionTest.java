@@ -301,6 +301,8 @@ class ModuleDirectionTest {
                       "QueueRules",
                       // This holds back what exceeds a shared prefetch, as older leaders need it.
                       "Consumers",
+                      // This withholds a message only if the trash can take it.
+                      "QueueTransformation",
                       // This chooses a retry rule by itself only if the catalog would accept it.
                       "DefinitionsReader",
                       // These raise the level, or hold a node back until it has risen.

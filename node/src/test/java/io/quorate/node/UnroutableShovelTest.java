@@ -191,6 +191,17 @@ class UnroutableShovelTest extends ShovelFixture {
     awaitTrash(from, "unroutable", 20_000 - target.queueDelete(to).getMessageCount());
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"LOCAL", "PUSH"})
+  void aMessageWhoseTransformationFailsDoesNotCross(Route route) throws Exception {
+    declare(route, Map.of("x-transform", "remove body.card"), null);
+    source.basicPublish("", from, null, "{\"card\":4111,}".getBytes(UTF_8));
+    publish(0, 5);
+    put(route, queues());
+    assertThat(receive(target, to, 5)).isEqualTo(numbers(5));
+    awaitTrash(from, "undeliverable", 1);
+  }
+
   @Test
   void aMessageThatAShovelRejectsIsInTheTrash() throws Exception {
     declare(Route.PUSH, null, null);

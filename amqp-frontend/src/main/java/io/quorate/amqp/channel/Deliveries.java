@@ -8,6 +8,8 @@ import io.quorate.amqp.protocol.method.BasicGetOk;
 import io.quorate.frontend.core.consuming.AckBatch;
 import io.quorate.frontend.core.consuming.AckBatch.Kind;
 import io.quorate.frontend.core.consuming.AckSender;
+import io.quorate.frontend.core.consuming.Withheld;
+import io.quorate.frontend.core.metrics.DropReason;
 import io.quorate.frontend.core.metrics.FrontendMetrics;
 import io.quorate.frontend.core.publishing.Transaction;
 import io.quorate.frontend.core.publishing.UnackedDeliveries;
@@ -83,12 +85,8 @@ final class Deliveries {
 
   void deliver(Consumer consumer, List<Delivery> deliveries) {
     for (Delivery delivery : deliveries) {
-      if (consumer.autoAck) {
-        write(consumer, delivery);
-        continue;
-      }
-      consumer.unacked++;
-      if (hasToWait(consumer)) {
+      consumer.unacked += consumer.autoAck ? 0 : 1;
+      if (!consumer.autoAck && hasToWait(consumer)) {
         parked.add(new Parked(consumer, delivery));
         consumer.parked++;
       } else {
@@ -103,13 +101,20 @@ final class Deliveries {
   }
 
   private void deliver(Consumer consumer, Delivery delivery) {
-    credit.onDelivered();
-    unacked.add(lastTag + 1, consumer.acks(), delivery.getPosition());
-    write(consumer, delivery);
+    Message message = consumer.transform(delivery, acks);
+    if (message == null) {
+      consumer.unacked -= consumer.autoAck ? 0 : 1;
+      credit.request(consumer);
+      return;
+    }
+    if (!consumer.autoAck) {
+      credit.onDelivered();
+      unacked.add(lastTag + 1, consumer.acks(), delivery.getPosition());
+    }
+    write(consumer, delivery, BasicFormat.convert(message));
   }
 
-  private void write(Consumer consumer, Delivery delivery) {
-    Message message = BasicFormat.convert(consumer.transform(delivery));
+  private void write(Consumer consumer, Delivery delivery, Message message) {
     consumer.onSent(delivery, consumer.autoAck);
     output.writeContent(
         new BasicDeliver(
@@ -144,6 +149,13 @@ final class Deliveries {
       next.consumer().parked--;
       deliver(next.consumer(), next.delivery());
     }
+  }
+
+  /** Removes a fetched message that the client does not get. */
+  void dropFetched(Withheld from, GetResult result, Delivery delivery, boolean autoAck) {
+    AckBatch batch = autoAck ? null : new AckBatch(from.queue().ref(), result.consumer(), null);
+    from.drop(delivery, DropReason.TRANSFORMATION_FAILED, acks, batch);
+    acks.flush(true);
   }
 
   /** Registers a message fetched with {@code basic.get} and returns the method to write. */

@@ -40,6 +40,7 @@ import io.quorate.frontend.core.consuming.AckBatch.Kind;
 import io.quorate.frontend.core.consuming.AckSender;
 import io.quorate.frontend.core.consuming.QueueTransformation;
 import io.quorate.frontend.core.consuming.Subscription;
+import io.quorate.frontend.core.consuming.Withheld;
 import io.quorate.frontend.core.metrics.DropReason;
 import io.quorate.frontend.core.metrics.FrontendMetrics;
 import io.quorate.frontend.core.publishing.Transaction;
@@ -240,10 +241,15 @@ final class MethodDispatcher {
       methods.reply(new BasicGetEmpty());
       return;
     }
+    Message transformed = new QueueTransformation(context, queue).apply(delivery.getMessage());
+    if (transformed == null) {
+      deliveries.dropFetched(new Withheld(context, tap, queue), result, delivery, method.noAck());
+      get(method, queue);
+      return;
+    }
     tap.onDelivered(queue, delivery, true, method.noAck());
     BasicGetOk ok = deliveries.addFetched(queue, result, delivery, method.noAck());
-    Message message =
-        BasicFormat.convert(new QueueTransformation(context, queue).apply(delivery.getMessage()));
+    Message message = BasicFormat.convert(transformed);
     OutputMemory memory = connection.outputMemory();
     memory.hold(result.payload());
     methods.reply(

@@ -178,6 +178,11 @@ public final class Transformation {
     return List.of(names);
   }
 
+  /** Whether consumers are not to see parts of the published message. */
+  boolean hidesParts() {
+    return steps.stream().anyMatch(step -> !step.verb().equals("set"));
+  }
+
   // ---- messages
 
   /**

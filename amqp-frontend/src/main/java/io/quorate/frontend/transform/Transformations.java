@@ -36,14 +36,24 @@ public final class Transformations {
   /** Applies the transformation with a text, which is parsed once. */
   public Transformation.Content apply(String text, Transformation.Content message)
       throws Transformation.FailedException {
-    if (parsed.size() >= MAX_CACHED) {
-      parsed.clear();
-    }
-    Parsed found = parsed.computeIfAbsent(text, Parsed::of);
+    Parsed found = parse(text);
     Transformation transformation = found.transformation();
     if (transformation == null) {
       throw new Transformation.FailedException(found.problem());
     }
     return transformation.apply(message, maxBytes);
+  }
+
+  /** Whether a step is {@code remove} or {@code keep}, or may be, since the text is invalid. */
+  public boolean hidesParts(String text) {
+    Transformation transformation = parse(text).transformation();
+    return transformation == null || transformation.hidesParts();
+  }
+
+  private Parsed parse(String text) {
+    if (parsed.size() >= MAX_CACHED) {
+      parsed.clear();
+    }
+    return parsed.computeIfAbsent(text, Parsed::of);
   }
 }

@@ -17,9 +17,11 @@ import io.quorate.frontend.core.consuming.QueueTransformation;
 import io.quorate.frontend.core.consuming.StreamFeed;
 import io.quorate.frontend.core.consuming.StreamOptions;
 import io.quorate.frontend.core.metrics.ClientWatch;
+import io.quorate.frontend.core.metrics.DropReason;
 import io.quorate.frontend.message.DeathOrigin;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Feedback;
+import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
@@ -429,8 +431,14 @@ public final class LocalSource implements Source {
           held++;
           heldBytes += parcel.bytes();
           if (!hooks.wantsStored()) {
-            parcel.setMessage(
-                DeathOrigin.afterChange(one.getMessage(), transformation.apply(one.getMessage())));
+            Message transformed = transformation.apply(one.getMessage());
+            if (transformed == null) {
+              watch.onWithheld(of, one, DropReason.TRANSFORMATION_FAILED);
+              context.frontend().metrics().dropped(DropReason.TRANSFORMATION_FAILED);
+              listener().onWithheld(parcel);
+              continue;
+            }
+            parcel.setMessage(DeathOrigin.afterChange(one.getMessage(), transformed));
           }
           if (of.isStream()) { // as a consumer of AMQP 0-9-1 gets it
             parcel.editHeaders(headers -> headers.put(StreamOptions.OFFSET, one.getPosition()));
@@ -508,7 +516,7 @@ public final class LocalSource implements Source {
               if (error != null) {
                 throw new CompletionException(RefusedException.cause(error));
               }
-              return found.isPresent() && parcel.restoreBody(transformation.apply(found.get()));
+              return found.map(transformation::apply).filter(parcel::restoreBody).isPresent();
             },
             context::post);
   }

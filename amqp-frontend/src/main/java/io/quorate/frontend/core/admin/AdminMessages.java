@@ -187,8 +187,12 @@ public final class AdminMessages implements Messages {
           } catch (Transformation.FailedException | IllegalArgumentException e) {
             throw new RefusedException(
                 Reason.PRECONDITION_FAILED,
-                "the transformation fails, so consumers would receive the message as it is: "
-                    + e.getMessage());
+                "the transformation fails, so consumers would %s: %s"
+                    .formatted(
+                        transformations.hidesParts(steps)
+                            ? "not receive the message"
+                            : "receive the message as it is",
+                        e.getMessage()));
           }
         });
   }

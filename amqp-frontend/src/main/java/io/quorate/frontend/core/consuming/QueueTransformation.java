@@ -1,5 +1,6 @@
 package io.quorate.frontend.core.consuming;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.amqp.protocol.BasicProperties;
 import io.quorate.amqp.protocol.ContentHeader;
@@ -16,6 +17,7 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.TransitQueue;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.message.PublishOptions;
 import java.util.LinkedHashMap;
@@ -28,7 +30,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Applies the transformation of a queue, which policies can change, to its deliveries. A message
- * whose transformation fails is delivered as it was published, with the header {@link #ERROR}.
+ * whose transformation fails is delivered as it was published, with the header {@link #ERROR},
+ * unless the steps were to hide parts of it.
  */
 public final class QueueTransformation {
 
@@ -36,6 +39,11 @@ public final class QueueTransformation {
 
   /** Tells why a message was not transformed. */
   public static final String ERROR = "x-transform-error";
+
+  /** The usual text of {@link #ERROR} can quote the message. */
+  private static final ByteString WITHHELD =
+      PropertyEncoder.withHeader(
+          ByteString.copyFrom(new byte[2]), ERROR, "the content is withheld: a step has failed");
 
   private static final int MAX_ERROR_LENGTH = 200;
 
@@ -82,9 +90,24 @@ public final class QueueTransformation {
 
   /**
    * The message as consumers receive it: in the format of AMQP 0-9-1, or the same object if the
-   * queue has no transformation.
+   * queue has no transformation. Null if they must not receive it, and its queue is no stream.
    */
-  public Message apply(Message message) {
+  public @Nullable Message apply(Message message) {
+    return queue.isStream() ? show(message) : transformOrWithhold(message);
+  }
+
+  /**
+   * As {@link #apply}, for a reader that removes nothing. A message that it must not see is empty,
+   * since a gap would look like a loss.
+   */
+  public Message show(Message message) {
+    Message shown = transformOrWithhold(message);
+    return shown != null
+        ? shown
+        : BasicFormat.convert(message).toBuilder().setProperties(WITHHELD).clearBody().build();
+  }
+
+  private @Nullable Message transformOrWithhold(Message message) {
     String steps = steps();
     if (steps == null) {
       return message;
@@ -94,20 +117,25 @@ public final class QueueTransformation {
   }
 
   /** The steps neither see nor change the number. */
-  private Message applyInTransit(String steps, Message numbered) {
+  private @Nullable Message applyInTransit(String steps, Message numbered) {
     Object header = BasicFormat.header(numbered, PublishHeaders.TRANSIT);
     PublishOptions.Number number = PublishHeaders.readTransit(header);
-    return number == null || !number.producer().startsWith(TransitQueue.UNTRANSFORMED)
-        ? numbered
-        : PublishHeaders.withTransit(
-            applySteps(steps, PublishHeaders.withTransit(numbered, null)), header);
+    if (number == null || !number.producer().startsWith(TransitQueue.UNTRANSFORMED)) {
+      return numbered;
+    }
+    Message changed = applySteps(steps, PublishHeaders.withTransit(numbered, null));
+    return changed == null ? null : PublishHeaders.withTransit(changed, header);
   }
 
-  private Message applySteps(String steps, Message basic) {
+  private @Nullable Message applySteps(String steps, Message basic) {
     try {
       return transform(context.transformations(), steps, basic);
     } catch (Transformation.FailedException | RuntimeException e) {
-      return failed(basic, String.valueOf(e.getMessage()));
+      // A leader below level 5 would destroy a withheld message.
+      return context.transformations().hidesParts(steps)
+              && context.broker().catalog().membership().level() >= Release.LEVEL_5
+          ? null
+          : failed(basic, String.valueOf(e.getMessage()));
     }
   }
 
@@ -134,8 +162,7 @@ public final class QueueTransformation {
                 properties,
                 message.getBody()));
     Map<String, Object> changed = HeaderValues.present(content.properties());
-    // Consumers trust the sender, and anyone who declares a queue can give it steps. A failure
-    // would deliver what the other steps are to remove.
+    // Consumers trust the sender, and anyone who declares a queue can give it steps.
     changed.computeIfPresent(
         "user_id", (name, user) -> user.equals(original.userId()) ? user : null);
     if (!content.headers().isEmpty()) {

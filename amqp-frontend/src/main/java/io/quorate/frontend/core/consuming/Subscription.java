@@ -352,9 +352,13 @@ public class Subscription {
     return share != null;
   }
 
-  /** See {@link QueueTransformation#apply}. */
-  public final Message transform(Delivery delivery) {
-    return transformation.apply(delivery.getMessage());
+  /** See {@link QueueTransformation#apply}. After null, the delivery is dropped already. */
+  public final @Nullable Message transform(Delivery delivery, AckSender sender) {
+    Message message = transformation.apply(delivery.getMessage());
+    if (message == null) {
+      drop(delivery, DropReason.TRANSFORMATION_FAILED, sender);
+    }
+    return message;
   }
 
   /**
@@ -369,32 +373,24 @@ public class Subscription {
     tap.onDelivered(queue, delivery, false, isSettled);
   }
 
-  /**
-   * Removes a message that the client does not get. A message that the client wants but cannot
-   * receive is rejected, so that a dead-letter exchange of its queue can keep it.
-   */
+  /** Removes a message that the client does not get. */
   public final void drop(Delivery delivery, DropReason reason, AckSender sender) {
     onPassed(delivery);
-    context.metrics().dropped(reason);
-    tap.watch().onWithheld(queue, delivery, reason);
-    if (!isAutoAck) {
-      boolean isWanted = reason == DropReason.TOO_LARGE || reason == DropReason.INVALID_TOPIC;
-      sender.add(
-          isWanted ? AckBatch.Kind.REJECT : AckBatch.Kind.ACK, acks(), delivery.getPosition());
-    }
+    new Withheld(context, tap, queue).drop(delivery, reason, sender, isAutoAck ? null : acks());
   }
 
   /**
    * Requeues messages that were not sent, and clears the collection. With auto-ack they are lost.
    */
   public final void giveBack(Collection<Delivery> unsent, AckSender sender) {
-    if (isAutoAck) {
-      context.metrics().dropped(DropReason.CONSUMER_GONE, unsent.size());
-      unsent.forEach(one -> tap.watch().onWithheld(queue, one, DropReason.CONSUMER_GONE));
-    } else {
-      unsent.forEach(one -> sender.addUnsent(acks(), one.getPosition()));
+    for (Delivery one : unsent) {
+      if (isAutoAck) {
+        drop(one, DropReason.CONSUMER_GONE, sender);
+      } else {
+        sender.addUnsent(acks(), one.getPosition());
+        onPassed(one);
+      }
     }
-    unsent.forEach(this::onPassed);
     unsent.clear();
   }
 
