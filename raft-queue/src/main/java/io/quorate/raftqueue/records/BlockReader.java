@@ -83,6 +83,16 @@ final class BlockReader {
     return bytes;
   }
 
+  /** The length of the block in {@link #bytes}. */
+  int size() {
+    return size;
+  }
+
+  /** The number of this record's own texts. */
+  int textCount() {
+    return textCounts[kind];
+  }
+
   /** Where a text of this record begins in {@link #bytes}. */
   int textOffset(int index) {
     return textsAt[kind * Block.TEXTS + index] + 1;

@@ -10,7 +10,7 @@ import java.util.zip.CRC32C;
  */
 final class Keys {
 
-  private static final int NEIGHBOUR_BITS = 6;
+  static final int NEIGHBOUR_BITS = 6;
 
   // What a hash is of. A text has its index in the record instead.
   private static final int MARK = 10;

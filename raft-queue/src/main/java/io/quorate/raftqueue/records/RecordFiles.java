@@ -7,7 +7,6 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -47,7 +46,7 @@ final class RecordFiles {
   private final long maxBytes;
   private final Recorder.Disk disk;
   private final LongSupplier clockMs;
-  private final ArrayDeque<Closed> closed = new ArrayDeque<>();
+  private final List<Closed> closed = new ArrayList<>();
   private final BlockIndexer indexer = new BlockIndexer();
   private final byte[] entryBuffer = new byte[IndexEntry.MAX_BYTES];
   private @Nullable SegmentWriter current;
@@ -124,6 +123,7 @@ final class RecordFiles {
 
   private void load() throws IOException {
     if (!isLoaded) {
+      Segment.settleDrafts(directory);
       for (Segment segment : Segment.list(directory)) {
         addClosed(segment, segment.bytes());
         lastNumber = segment.number();
@@ -155,9 +155,9 @@ final class RecordFiles {
   private long deleteWhile(long wantedBytes) throws IOException {
     long freed = 0;
     while (!closed.isEmpty() && (freed < wantedBytes || closed.size() > maxSegments())) {
-      Closed oldest = closed.element();
+      Closed oldest = closed.get(0);
       oldest.segment().delete();
-      closed.remove();
+      closed.remove(0);
       closedBytes -= oldest.bytes();
       freed += oldest.bytes();
     }
@@ -252,6 +252,53 @@ final class RecordFiles {
     SegmentWriter writer = current;
     if (writer != null) {
       attempt(() -> writer.add(IndexEntry.of(type, fromMs, toMs)));
+    }
+  }
+
+  /**
+   * Writes a segment again if it has publications that are to be redacted. One that cannot be
+   * written again is deleted, as on a full disk.
+   */
+  void redact(Segment segment, Redaction redaction) throws IOException {
+    SegmentWriter open = current;
+    boolean isOpen = open != null && open.segment().equals(segment);
+    int at = closed.stream().map(Closed::segment).toList().indexOf(segment);
+    if ((!isOpen && at < 0) || segment.bytes() == 0) {
+      return; // it is deleted
+    }
+    try {
+      SegmentWriter copy = redaction.concerns(segment) ? rewrite(segment, redaction) : null;
+      if (copy != null && open != null && isOpen) {
+        current = copy;
+        open.close();
+      } else if (copy != null) {
+        closedBytes += copy.bytes() - closed.set(at, new Closed(segment, copy.bytes())).bytes();
+        copy.close();
+      }
+    } catch (IOException e) {
+      LOG.warn(
+          "{} is deleted, since ids cannot be erased from it: {}", segment.blocks(), e.toString());
+      if (isOpen) {
+        abandon(Cause.WRITE_FAILED, e.toString());
+      }
+      segment.draft().delete();
+      segment.delete(); // it stays in the list, so that searches name the gap
+    }
+    bytes = closedBytes + (current == null ? 0 : current.bytes());
+    Segment.settleDrafts(directory);
+  }
+
+  private SegmentWriter rewrite(Segment segment, Redaction redaction) throws IOException {
+    Files.createDirectories(segment.draft().directory());
+    SegmentWriter copy = new SegmentWriter(segment, segment.draft(), entryBuffer);
+    try {
+      redaction.copy(segment, copy, indexer);
+      copy.force();
+      segment.replaceByDraft();
+      return copy;
+    } catch (IOException e) {
+      copy.close();
+      throw e;
     }
   }
 

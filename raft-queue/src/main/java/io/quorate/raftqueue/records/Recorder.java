@@ -5,9 +5,14 @@ import io.quorate.raftqueue.api.records.MessageRecord;
 import io.quorate.raftqueue.api.records.MessageRecords;
 import io.quorate.raftqueue.api.records.RecordSearch;
 import io.quorate.raftqueue.thread.DaemonThreads;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.Semaphore;
@@ -40,6 +45,7 @@ public final class Recorder implements MessageRecords, AutoCloseable {
 
   private static final long CLOSE_MS = 1_000;
   private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(4);
+  private static final long ARRIVALS_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int MAX_SEARCHES = 16;
 
   private final boolean isOn;
@@ -180,6 +186,55 @@ public final class Recorder implements MessageRecords, AutoCloseable {
         .thenApplyAsync(
             view -> new Searcher(view, deadlineNanos, livingQueues).find(search), searcher)
         .whenComplete((found, failure) -> searches.release());
+  }
+
+  /** See {@link ArrivalSearch}. */
+  public CompletableFuture<ArrivalSearch.Found> findArrivals(
+      Map<Long, ArrivalSearch.Places> places, long from) {
+    return flush()
+        .thenApplyAsync(written -> files.view(), writer)
+        .thenApplyAsync(
+            view -> {
+              try {
+                return new ArrivalSearch(places, from, System.nanoTime() + ARRIVALS_NANOS)
+                    .run(view.segments());
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            },
+            searcher);
+  }
+
+  /** Completes when no file has the routing keys and the ids of these publications. */
+  public CompletableFuture<Void> redact(Redaction redaction) {
+    return flush()
+        .thenApplyAsync(written -> files.view(), writer)
+        .thenCompose(
+            view -> {
+              CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
+              for (Segment segment : view.segments()) {
+                done = done.thenRunAsync(() -> redactBetweenSearches(segment, redaction), searcher);
+              }
+              return done;
+            });
+  }
+
+  /** A search would take a segment for damaged if its two files were replaced meanwhile. */
+  private void redactBetweenSearches(Segment segment, Redaction redaction) {
+    try {
+      writer
+          .submit(
+              () -> {
+                files.redact(segment, redaction);
+                return segment;
+              })
+          .get();
+    } catch (ExecutionException e) {
+      throw new CompletionException(e.getCause());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new CompletionException(e);
+    }
   }
 
   @Override

@@ -4,14 +4,8 @@ import io.quorate.raftqueue.api.records.Coverage;
 import io.quorate.raftqueue.api.records.Coverage.Cause;
 import io.quorate.raftqueue.api.records.Coverage.Gap;
 import io.quorate.raftqueue.api.records.MessageRecord;
-import java.io.BufferedInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.RandomAccessFile;
-import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -35,8 +29,6 @@ final class Scan implements IntConsumer {
   /** Beyond this, the oldest gaps are joined. */
   static final int MAX_GAPS = 10;
 
-  private static final int SIEVE_MASK = (1 << 16) - 1;
-
   /** A pass gives way for so long only, or it would never end on a node that is flooded. */
   private static final long GIVE_WAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -44,14 +36,10 @@ final class Scan implements IntConsumer {
   private final long beginNanos = System.nanoTime();
   private final long deadlineNanos;
   private final Collector collector;
-  private final int[] wanted;
-
-  /** Nearly all other keys fail here, before the search in {@link #wanted}. */
-  private final boolean[] sieve = new boolean[SIEVE_MASK + 1];
+  private final WantedKeys wanted;
 
   private final Keys keys = new Keys();
-  private final byte[] entryBuffer = new byte[IndexEntry.MAX_BYTES];
-  private final byte[] blockBuffer = new byte[Block.BYTES];
+  private final SegmentReader.Buffers buffers = new SegmentReader.Buffers();
   private final List<Gap> gaps = new ArrayList<>();
   private boolean isRecordWanted;
 
@@ -73,9 +61,8 @@ final class Scan implements IntConsumer {
     this.view = view;
     this.deadlineNanos = deadlineNanos;
     this.collector = collector;
-    this.wanted = wanted.sorted().toArray();
+    this.wanted = new WantedKeys(wanted);
     this.cause = view.halt() == null ? Cause.DAMAGE : view.halt();
-    Arrays.stream(this.wanted).forEach(key -> sieve[key & SIEVE_MASK] = true);
   }
 
   Coverage run() {
@@ -99,11 +86,8 @@ final class Scan implements IntConsumer {
     long ownBeginMs = 0;
     long completeMs = 0;
     Cause ownCause = cause;
-    try (DataInputStream index =
-            new DataInputStream(
-                new BufferedInputStream(Files.newInputStream(segment.index()), Block.BYTES));
-        RandomAccessFile blocks = new RandomAccessFile(segment.blocks().toFile(), "r")) {
-      for (IndexEntry entry; (entry = IndexEntry.read(index, entryBuffer)) != null; ) {
+    try (SegmentReader reader = new SegmentReader(segment, buffers)) {
+      for (IndexEntry entry; (entry = reader.next()) != null; ) {
         giveWay();
         last = entry.type();
         switch (last) {
@@ -112,7 +96,7 @@ final class Scan implements IntConsumer {
             completeMs = entry.toMs();
             ownCause = Cause.values()[entry.content().get()];
           }
-          case BLOCK -> readIfWanted(entry, blocks);
+          case BLOCK -> readIfWanted(entry, reader);
           case COMPLETE, END -> completeMs = entry.toMs();
           case DROPPED -> addGap(entry.fromMs(), entry.toMs(), Cause.OVERLOAD);
           case REMOVED_NODES -> addRemovals(entry.content().getInt(), entry.toMs());
@@ -150,19 +134,15 @@ final class Scan implements IntConsumer {
     }
   }
 
-  private void readIfWanted(IndexEntry entry, RandomAccessFile blocks) {
-    ByteBuffer content = entry.content();
-    int offset = content.getInt();
-    int size = content.getInt();
-    int checksum = content.getInt();
-    if (!collector.wants(entry.fromMs(), entry.toMs()) || !hasWantedKey(content)) {
+  private void readIfWanted(IndexEntry entry, SegmentReader reader) {
+    if (!collector.wants(entry.fromMs(), entry.toMs()) || !wanted.hasAnyOf(entry.content())) {
       return;
     }
-    if (!load(blocks, offset, size, checksum)) {
+    BlockReader record = reader.block();
+    if (record == null) {
       addGap(entry.fromMs(), entry.toMs(), Cause.DAMAGE);
       return;
     }
-    BlockReader record = new BlockReader(blockBuffer, size);
     while (record.next()) {
       isRecordWanted = false;
       keys.of(record, this);
@@ -172,34 +152,9 @@ final class Scan implements IntConsumer {
     }
   }
 
-  private boolean load(RandomAccessFile blocks, int offset, int size, int checksum) {
-    try {
-      blocks.seek(offset);
-      blocks.readFully(blockBuffer, 0, size);
-      return IndexEntry.checksum(blockBuffer, 0, size) == checksum;
-    } catch (IOException e) {
-      return false;
-    }
-  }
-
-  /** A search spends most of its time here. */
-  private boolean hasWantedKey(ByteBuffer content) {
-    int end = content.limit();
-    for (int at = content.position(); at < end; at += Integer.BYTES) {
-      if (isWanted(content.getInt(at))) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  private boolean isWanted(int key) {
-    return sieve[key & SIEVE_MASK] && Arrays.binarySearch(wanted, key) >= 0;
-  }
-
   @Override
   public void accept(int key) {
-    isRecordWanted |= isWanted(key);
+    isRecordWanted |= wanted.has(key);
   }
 
   private void addGap(long fromMs, long toMs, Cause why) {

@@ -58,6 +58,7 @@ record Searcher(
         record -> {
           Client client = record.client();
           return record.kind().shape() == Shape.PUBLICATION
+              && !record.wasErased()
               && record.text(index).equals(text)
               && client != null
               && isVhostMeant.test(client.vhost());

@@ -22,11 +22,18 @@ final class SegmentWriter implements Closeable {
    * @param entryBuffer see {@link IndexEntry#encode}
    */
   SegmentWriter(Segment segment, byte[] entryBuffer) throws IOException {
+    this(segment, segment, entryBuffer);
+  }
+
+  /**
+   * @param files where it writes, until they {@linkplain Segment#replaceByDraft become} the segment
+   */
+  SegmentWriter(Segment segment, Segment files, byte[] entryBuffer) throws IOException {
     this.segment = segment;
     this.entryBuffer = entryBuffer;
-    this.blocks = FileChannel.open(segment.blocks(), CREATE_NEW, WRITE);
+    this.blocks = FileChannel.open(files.blocks(), CREATE_NEW, WRITE);
     try {
-      this.index = FileChannel.open(segment.index(), CREATE_NEW, WRITE);
+      this.index = FileChannel.open(files.index(), CREATE_NEW, WRITE);
     } catch (IOException e) {
       blocks.close();
       throw e;
@@ -45,6 +52,28 @@ final class SegmentWriter implements Closeable {
     IndexEntry entry = indexer.entryOf(block, blockBytes);
     blockBytes += write(blocks, ByteBuffer.wrap(block.bytes(), 0, block.size()));
     add(entry);
+  }
+
+  /**
+   * Adds a block of another file as it is.
+   *
+   * @param entry as a {@link SegmentReader} has returned it
+   */
+  void addCopy(IndexEntry entry, BlockReader block) throws IOException {
+    add(entry, block.size(), IndexEntry.checksum(block.bytes(), 0, block.size()));
+    blockBytes += write(blocks, ByteBuffer.wrap(block.bytes(), 0, block.size()));
+  }
+
+  /** As {@link #addCopy}. The block gets no bytes, and a search still finds it damaged. */
+  void addDamaged(IndexEntry entry) throws IOException {
+    add(entry, 0, -1);
+  }
+
+  private void add(IndexEntry entry, int size, int checksum) throws IOException {
+    ByteBuffer content =
+        ByteBuffer.allocate(IndexEntry.BLOCK_HEAD_BYTES + entry.content().remaining());
+    content.putInt(blockBytes).putInt(size).putInt(checksum).put(entry.content().duplicate());
+    add(new IndexEntry(entry.type(), entry.fromMs(), entry.toMs(), content.flip()));
   }
 
   void add(IndexEntry entry) throws IOException {

@@ -17,16 +17,20 @@ import io.quorate.raftqueue.api.stats.Client;
 import io.quorate.raftqueue.limits.LimitSettings;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -142,6 +146,116 @@ class RecorderTest {
 
   private static String idOf(int number) {
     return "id-" + number + "-" + "x".repeat(200);
+  }
+
+  private String allFiles() throws IOException {
+    StringBuilder all = new StringBuilder();
+    try (Stream<Path> files = Files.walk(directory())) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        all.append(Files.readString(file, StandardCharsets.ISO_8859_1));
+      }
+    }
+    return all.toString();
+  }
+
+  private static Redaction ofMarks(long... marks) {
+    Spans spans = new Spans();
+    Arrays.stream(marks).forEach(mark -> spans.add(mark, mark));
+    return new Redaction(spans, Map.of(), Map.of(), 0);
+  }
+
+  @Test
+  void aRedactionTakesTheIdsOutOfClosedAndOpenSegmentsAndLeavesNoGap() throws IOException {
+    Recorder recorder = open(4 * MIB);
+    publishMany(recorder, 1, 5_000);
+    recorder.flush().join();
+    List<Segment> before = segments();
+    assertThat(before).hasSizeGreaterThan(1);
+
+    recorder.redact(ofMarks(5_000, 7, 8)).join();
+    publishMany(recorder, 5_001, 1);
+
+    for (int kept : List.of(6, 9, 4_999, 5_001)) {
+      assertThat(find(recorder, idOf(kept)).records()).hasSize(1);
+      assertThat(find(recorder, idOf(kept)).coverage().gaps()).isEmpty();
+    }
+    assertThat(List.of("id-7-", "id-8-", "id-5000-")).noneMatch(allFiles()::contains);
+    assertThat(recorder.search(RecordSearch.ofMarks(List.of(7L))).join().records())
+        .singleElement()
+        .matches(MessageRecord::wasErased);
+    assertThat(find(recorder, Field.ROUTING_KEY, "", 10).records()).isEmpty();
+    assertThat(segments()).isEqualTo(before);
+    assertThat(recorder.bytes()).isEqualTo(storedBytes());
+  }
+
+  @Test
+  void aRedactionRemovesWhatACrashHasLeftBehindTheIndexOrInADraft() throws IOException {
+    Recorder first = open(64 * MIB);
+    publishMany(first, 1, 10);
+    first.close();
+    Segment segment = segments().get(0);
+    Files.writeString(segment.blocks(), "torn-id", StandardOpenOption.APPEND);
+    Files.createDirectories(segment.draft().directory());
+    Files.writeString(segment.draft().blocks(), "drafted-id");
+
+    Recorder second = open(64 * MIB);
+    second.redact(ofMarks()).join();
+
+    assertThat(List.of("torn-id", "drafted-id")).noneMatch(allFiles()::contains);
+    assertThat(find(second, idOf(10)).records()).hasSize(1);
+  }
+
+  @Test
+  void aStartCompletesTheReplacementOfASegment() throws IOException {
+    Recorder first = open(64 * MIB);
+    publishMany(first, 1, 10);
+    first.flush().join();
+    Segment segment = segments().get(0);
+    byte[] formerIndex = Files.readAllBytes(segment.index());
+    first.redact(ofMarks(3)).join();
+    first.close();
+    Files.createDirectories(segment.draft().directory());
+    Files.move(segment.index(), segment.draft().index());
+    Files.write(segment.index(), formerIndex);
+
+    assertThat(find(open(64 * MIB), idOf(10)).records()).hasSize(1);
+  }
+
+  @Test
+  void publicationsWhoseArrivalNobodyKnowsAreChosenByTheirQueueAndTime() {
+    Recorder recorder = open(64 * MIB);
+    publishMany(recorder, 1, 1);
+    long untilMs = clock.get();
+    publishMany(recorder, 2, 1);
+
+    recorder.redact(new Redaction(new Spans(), Map.of(QUEUE + 1, untilMs), Map.of(), 0)).join();
+    assertThat(find(recorder, idOf(1)).records()).hasSize(1);
+    recorder.redact(new Redaction(new Spans(), Map.of(QUEUE, untilMs), Map.of(), 0)).join();
+
+    assertThat(find(recorder, idOf(1)).records()).isEmpty();
+    assertThat(find(recorder, idOf(2)).records()).hasSize(1);
+  }
+
+  @Test
+  void manyArrivalsAreFoundInParts() {
+    Recorder recorder = open(64 * MIB);
+    for (int position = 1; position <= 120_000; position++) {
+      recorder.add(at(RecordKind.STORED, position, 2L * position, position, 0));
+    }
+    Spans positions = new Spans();
+    positions.add(11, 119_990);
+    Map<Long, ArrivalSearch.Places> places = Map.of(QUEUE, new ArrivalSearch.Places(positions, 0));
+
+    ArrivalSearch.Found part = recorder.findArrivals(places, 0).join();
+    assertThat(part.next()).isPositive();
+    assertThat(part.lowest().get(QUEUE).position()).isEqualTo(11);
+    Spans marks = part.marks();
+    while (part.next() != 0) {
+      part = recorder.findArrivals(places, part.next()).join();
+      marks.addAll(part.marks().ends());
+    }
+
+    assertThat(marks.ends()).hasSize(2 * 119_980).startsWith(22L).endsWith(239_980L);
   }
 
   @Test

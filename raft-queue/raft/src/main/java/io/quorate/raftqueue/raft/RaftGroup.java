@@ -91,6 +91,24 @@ public interface RaftGroup {
     return CompletableFuture.completedFuture(true);
   }
 
+  /**
+   * Ends the log's current file, and lets no later entry share a file with an applied one.
+   * Completes with the last index of the ended files, for {@link #eraseUpTo}.
+   */
+  default CompletableFuture<Long> endLogFile() {
+    return CompletableFuture.completedFuture(-1L);
+  }
+
+  /**
+   * As {@link #freeDiskSpace}, and deletes each file that has an entry up to an index, even if
+   * another member still lacks that entry.
+   *
+   * @param index a result of {@link #endLogFile} that the state has applied
+   */
+  default CompletableFuture<Boolean> eraseUpTo(long index) {
+    return CompletableFuture.completedFuture(true);
+  }
+
   /** Returns null unless this replica runs and has a log. */
   default @Nullable CopySpace copySpace() {
     return null;

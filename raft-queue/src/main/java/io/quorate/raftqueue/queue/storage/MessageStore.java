@@ -288,6 +288,23 @@ public final class MessageStore {
 
   // ---- freeing disk space
 
+  /** How far the latest {@linkplain #beginErasure erasure} is. */
+  public enum Erasure {
+    UNFINISHED,
+    COMPLETE,
+    /** It has given up some records, because they are damaged or the disk has no room. */
+    INCOMPLETE
+  }
+
+  /** The next compactions take all messages that are removed by now out of the page files. */
+  public void beginErasure() {
+    compactor.beginErasure();
+  }
+
+  public Erasure erasure() {
+    return compactor.erasure();
+  }
+
   /** Chooses the pages and files that {@link #compact} empties from now on. */
   public void planCompaction(Pages.Room room) {
     compactor.plan(room);

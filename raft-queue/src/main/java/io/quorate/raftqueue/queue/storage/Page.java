@@ -20,6 +20,9 @@ final class Page {
 
   boolean isDamaged;
 
+  /** See {@link Totals#pageGeneration}. */
+  short generation;
+
   private volatile @Nullable Extent extent;
   private int references;
 

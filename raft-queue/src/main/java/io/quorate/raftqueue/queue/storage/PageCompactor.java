@@ -26,6 +26,9 @@ final class PageCompactor {
   private final PageWriter writer;
   private final Deque<ChunkKey> thinChunks = new ArrayDeque<>();
 
+  /** The latest one. */
+  private @Nullable PageErasure erasure;
+
   PageCompactor(
       Collection<QueueMessages> queues,
       Pages pages,
@@ -39,8 +42,22 @@ final class PageCompactor {
     this.writer = writer;
   }
 
+  /** As {@link MessageStore#beginErasure}. */
+  void beginErasure() {
+    totals.pageGeneration++;
+    erasure = new PageErasure(queues, pages);
+  }
+
+  MessageStore.Erasure erasure() {
+    return erasure == null ? MessageStore.Erasure.COMPLETE : erasure.progress();
+  }
+
   /** As {@link MessageStore#planCompaction}. */
   void plan(Pages.Room room) {
+    if (erasure != null && erasure.progress() == MessageStore.Erasure.UNFINISHED) {
+      erasure.allow(room);
+      return;
+    }
     long left = room.bytes() - pages.planCompaction(room);
     thinChunks.clear();
     if (!totals.mayHaveThinChunks || totals.pages == 0) {
@@ -81,10 +98,29 @@ final class PageCompactor {
   }
 
   boolean isWorking() {
+    return isMoving() || (erasure != null && erasure.isWorking());
+  }
+
+  private boolean isMoving() {
     return !thinChunks.isEmpty() || pages.isCompacting();
   }
 
   void step() {
+    PageErasure current = erasure;
+    if (current != null && !isMoving()) {
+      current.step(thinChunks);
+    }
+    move();
+    if (current != null && !isMoving()) {
+      current.awaitDisk();
+    }
+  }
+
+  private boolean needsRewrite(Chunk chunk) {
+    return isThin(chunk) || (erasure != null && !chunk.damaged && erasure.hasStalePage(chunk));
+  }
+
+  private void move() {
     List<Extent> extents = pages.extentsToMove();
     if (!extents.isEmpty()) {
       pages.copy(extents, copies -> onCopied(extents, copies));
@@ -94,7 +130,7 @@ final class PageCompactor {
         && totals.readingBytes + totals.writingBytes < MAX_REWRITING_BYTES) {
       ChunkKey key = thinChunks.remove();
       Chunk chunk = key.queue().index().at(key.first());
-      if (chunk != null && isThin(chunk)) {
+      if (chunk != null && needsRewrite(chunk)) {
         reader.load(key.queue(), key.first(), () -> rewrite(key));
       }
     }
@@ -102,7 +138,7 @@ final class PageCompactor {
 
   private void rewrite(ChunkKey key) {
     Chunk chunk = key.queue().index().at(key.first());
-    if (chunk != null && chunk.resident && isThin(chunk)) {
+    if (chunk != null && chunk.resident && needsRewrite(chunk)) {
       writer.pageOut(key.queue(), key.queue().dropPages(chunk), false);
     }
   }

@@ -55,11 +55,18 @@ final class PageLayout {
   private Map<Page, Long> writtenBytes() {
     Map<Page, Long> written = new LinkedHashMap<>();
     for (int slot = chunk.next(0); slot >= 0; slot = chunk.next(slot + 1)) {
-      if (chunk.content(slot) instanceof SharedMessage shared && shared.page() != null) {
-        written.merge(shared.page(), (long) shared.size(), Long::sum);
+      if (chunk.content(slot) instanceof SharedMessage shared) {
+        Page page = shared.page();
+        if (page != null && page.generation == generation()) {
+          written.merge(page, (long) shared.size(), Long::sum);
+        }
       }
     }
     return written;
+  }
+
+  private short generation() {
+    return chunk.queue.store().totals().pageGeneration;
   }
 
   /** A queue that gets only a few messages of each page is better off with its own copy. */
@@ -168,6 +175,7 @@ final class PageLayout {
     PageRecord record = builder.setVersion(Pages.FORMAT_VERSION).build();
     page.bytes = record.getSerializedSize();
     page.messages = (short) record.getMessagesCount();
+    page.generation = generation();
     records.put(page, record);
   }
 }

@@ -143,6 +143,14 @@ public interface Pages extends AutoCloseable {
     return 0;
   }
 
+  /** From now on, {@link #planCompaction} chooses these files first, however little that frees. */
+  default void markFilesWithUnusedBytes() {}
+
+  /** How many of the marked files are still in use. */
+  default int markedFiles() {
+    return 0;
+  }
+
   /** Whether a chosen file still has records to move. */
   default boolean isCompacting() {
     return false;

@@ -126,6 +126,18 @@ public final class QueueMessages {
     return -1;
   }
 
+  /** The first position without a message from one on, or a position after {@code last}. */
+  public long firstMissingFrom(long position, long last) {
+    long at = position;
+    for (Chunk chunk = index.find(at); at <= last && chunk != null; chunk = index.find(at)) {
+      if (!chunk.has(chunk.slot(at))) {
+        break;
+      }
+      at = chunk.count() == chunk.limit() - chunk.first ? chunk.limit() : at + 1;
+    }
+    return at;
+  }
+
   /** The position of the last message at or before a position; -1 if there is none. */
   public long lastUpTo(long position) {
     Chunk chunk = index.upTo(position);

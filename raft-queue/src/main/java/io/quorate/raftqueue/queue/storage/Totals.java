@@ -57,6 +57,9 @@ final class Totals {
   /** Whether {@link PageCompactor} has to look at the chunks again. */
   boolean mayHaveThinChunks = true;
 
+  /** Rises with each erasure. No chunk begins to use an earlier page, which may be a stale one. */
+  short pageGeneration;
+
   /** Bytes that paged chunks keep for places, sizes and columns. */
   long keptBytes;
 

@@ -94,6 +94,17 @@ public record MessageRecord(
         List.of());
   }
 
+  /** This publication without its routing key and its ids. */
+  public MessageRecord erased() {
+    return new MessageRecord(
+        kind, timeMs, order, mark, queueId, position, amount, client, List.of(text(EXCHANGE)));
+  }
+
+  /** Whether it is a result of {@link #erased}. */
+  public boolean wasErased() {
+    return kind.shape() == RecordKind.Shape.PUBLICATION && texts.size() == ROUTING_KEY;
+  }
+
   public Place place() {
     return new Place(queueId, position);
   }

@@ -67,6 +67,9 @@ final class DiskPageFile implements Pages.PageFile {
 
   boolean deletionScheduled;
 
+  /** See {@link Pages#markFilesWithUnusedBytes}. */
+  boolean isMarked;
+
   // ---- I/O thread
 
   /** Held while {@link #channel} is read from or taken away. */
@@ -153,14 +156,18 @@ final class DiskPageFile implements Pages.PageFile {
     return usedBytes;
   }
 
+  long unusedBytes() {
+    return (sealed ? end : receivedEnd) - usedBytes;
+  }
+
   /** The less of a file is unused, the more is copied for each byte that is freed. */
   boolean isWorthCompacting(Pages.Room room) {
     if (hasShrunk) {
       hasShrunk = false;
       shrunkNanos = room.nowNanos();
     }
-    long length = sealed ? end : receivedEnd;
-    long gain = length - usedBytes;
+    long gain = unusedBytes();
+    long length = gain + usedBytes;
     boolean hasSettled = room.nowNanos() - shrunkNanos >= SETTLED_NANOS;
     return (sealed && gain > length * 3 / 4)
         || (gain >= MIN_GAIN_BYTES

@@ -198,8 +198,10 @@ public final class DiskPages implements Pages {
   public long planCompaction(Room room) {
     compactionCandidates.clear();
     List<DiskPageFile> worthwhile = new ArrayList<>(files);
-    worthwhile.removeIf(file -> !file.isWorthCompacting(room));
-    worthwhile.sort(Comparator.comparingDouble(file -> (double) file.usedBytes() / file.length()));
+    worthwhile.removeIf(file -> !file.isWorthCompacting(room) && !file.isMarked);
+    worthwhile.sort(
+        Comparator.comparing((DiskPageFile file) -> !file.isMarked)
+            .thenComparingDouble(file -> (double) file.usedBytes() / file.length()));
     long bytes = 0;
     for (DiskPageFile file : worthwhile) {
       if (bytes + file.usedBytes() <= room.bytes()) {
@@ -215,6 +217,16 @@ public final class DiskPages implements Pages {
       }
     }
     return bytes;
+  }
+
+  @Override
+  public void markFilesWithUnusedBytes() {
+    files.forEach(file -> file.isMarked |= file.unusedBytes() > 0);
+  }
+
+  @Override
+  public int markedFiles() {
+    return (int) files.stream().filter(file -> file.isMarked).count();
   }
 
   @Override

@@ -143,8 +143,8 @@ public final class LeadershipHandoff {
       return;
     }
     try {
-      TermIndex last = group.machine().division().getRaftLog().getLastEntryTermIndex();
-      if (last != null && last.getTerm() == term) {
+      TermIndex last = group.lastEntry();
+      if (last.getTerm() == term) {
         recordRequest(term);
         server.startLeaderElection(
             StartLeaderElectionRequestProto.newBuilder()

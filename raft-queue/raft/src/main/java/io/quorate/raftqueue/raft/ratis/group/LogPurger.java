@@ -3,10 +3,12 @@ package io.quorate.raftqueue.raft.ratis.group;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.raft.ratis.storage.GroupSnapshot;
 import io.quorate.raftqueue.raft.ratis.storage.OpenSegment;
+import io.quorate.raftqueue.raft.ratis.storage.SpareSegments;
 import io.quorate.raftqueue.system.DurableFiles;
 import io.quorate.raftqueue.thread.Activity;
 import io.quorate.raftqueue.thread.PeriodicTask;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -15,6 +17,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -137,6 +140,26 @@ final class LogPurger {
             e.toString());
       }
     }
+  }
+
+  /** See {@link io.quorate.raftqueue.raft.RaftGroup#endLogFile}. Waits for the disk. */
+  long endFile() {
+    try {
+      // This comes first, or the next segment could be written over one with applied entries.
+      SpareSegments.clear(machine.getStateMachineStorage().logDirectory());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return new CachedSegments(machine.division().getRaftLog()).closeOpenSegment();
+  }
+
+  /** Deletes the segments up to an index, whoever lacks them. Waits for no segment. */
+  synchronized CompletableFuture<Long> purgeUpTo(long index) {
+    GroupSnapshot snapshot = machine.getLatestSnapshot();
+    if (!group.isStarted() || snapshot == null || snapshot.getIndex() < index) {
+      return CompletableFuture.failedFuture(new IOException("no snapshot has entry " + index));
+    }
+    return new CachedSegments(machine.division().getRaftLog()).purge(index);
   }
 
   private NavigableMap<Long, Long> segments() throws IOException {

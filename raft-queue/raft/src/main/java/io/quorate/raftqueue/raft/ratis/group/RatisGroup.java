@@ -552,6 +552,19 @@ public final class RatisGroup implements RaftGroup {
   }
 
   @Override
+  public CompletableFuture<Long> endLogFile() {
+    return CompletableFuture.completedFuture(snapshotTaker)
+        .thenApplyAsync(taker -> taker.purger().endFile(), background);
+  }
+
+  @Override
+  public CompletableFuture<Boolean> eraseUpTo(long index) {
+    return isStarted()
+        ? snapshotTaker.eraseUpTo(machine.division(), index)
+        : CompletableFuture.completedFuture(false);
+  }
+
+  @Override
   public @Nullable CopySpace copySpace() {
     return isStarted() ? machine.getStateMachineStorage().copy() : null;
   }

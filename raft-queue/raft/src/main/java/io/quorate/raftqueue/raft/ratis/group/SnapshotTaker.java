@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.protocol.exceptions.TimeoutIOException;
@@ -54,6 +55,9 @@ final class SnapshotTaker {
 
   private static final int UPDATER_CHECK_MS = 2;
 
+  /** An erasure waits so long for a follower that catches up, whose copy it would interrupt. */
+  private static final long ERASURE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(15);
+
   private final RatisGroup group;
   private final RaftServer server;
   private final GroupStateMachine machine;
@@ -69,6 +73,9 @@ final class SnapshotTaker {
 
   /** Time of the last failure; 0 without one. */
   private volatile long failedNanos;
+
+  /** When the present erasure was first asked for; 0 without one. */
+  private final AtomicLong erasureWantedNanos = new AtomicLong();
 
   SnapshotTaker(
       RatisGroup group,
@@ -104,6 +111,46 @@ final class SnapshotTaker {
             || (mustKeepLog() && !hasShrunk)
         ? CompletableFuture.completedFuture(false)
         : begin(division, withSpares ? Purpose.FREE_SNAPSHOTS_AND_SPARES : Purpose.FREE_SNAPSHOTS);
+  }
+
+  LogPurger purger() {
+    return purger;
+  }
+
+  /** See {@link io.quorate.raftqueue.raft.RaftGroup#eraseUpTo}. */
+  CompletableFuture<Boolean> eraseUpTo(RaftServer.Division division, long index) {
+    long nowNanos = System.nanoTime();
+    long wantedNanos = erasureWantedNanos.updateAndGet(first -> first == 0 ? nowNanos : first);
+    if (snapshots.isAnyBeingSent()
+        || group.installer().isRestoring()
+        || (mustKeepLog() && nowNanos - wantedNanos < ERASURE_WAIT_NANOS)) {
+      return CompletableFuture.completedFuture(false);
+    }
+    return begin(division, Purpose.FREE_SNAPSHOTS)
+        .thenCompose(
+            isTaken ->
+                isTaken
+                    ? purger.purgeUpTo(index).thenApplyAsync(purged -> endErasure(), background)
+                    : CompletableFuture.completedFuture(false))
+        .exceptionally(
+            failure -> {
+              if (group.isStarted()) {
+                LOG.warn(
+                    "{}: cannot erase the log, trying again: {}",
+                    ClusterStatus.Group.name(group.id()),
+                    RefusedException.cause(failure).toString());
+              }
+              return false;
+            });
+  }
+
+  private boolean endErasure() {
+    erasureWantedNanos.set(0);
+    try {
+      return snapshots.eraseAllButLatest();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private CompletableFuture<Boolean> begin(RaftServer.Division division, Purpose wanted) {

@@ -51,6 +51,7 @@ public final class SnapshotStore implements StateMachineStorage {
 
   private static final Pattern ATTACHMENTS = Pattern.compile("files\\.(\\d+_\\d+)");
   private static final String DIGEST_SUFFIX = ".md5";
+  private static final String CORRUPT_SUFFIX = ".corrupt";
 
   /** Prefix of the directories in which Ratis stores received snapshots. */
   private static final String RECEIVED_PREFIX = "snapshot-";
@@ -124,7 +125,7 @@ public final class SnapshotStore implements StateMachineStorage {
 
   private static void setAside(List<Path> corrupt) throws IOException {
     for (Path file : corrupt) {
-      Path renamed = file.resolveSibling(file.getFileName() + ".corrupt");
+      Path renamed = file.resolveSibling(file.getFileName() + CORRUPT_SUFFIX);
       Files.move(file, renamed, StandardCopyOption.REPLACE_EXISTING);
     }
   }
@@ -391,6 +392,30 @@ public final class SnapshotStore implements StateMachineStorage {
    */
   public void deleteAllButLatest() throws IOException {
     deleteOld(1);
+  }
+
+  /**
+   * As {@link #deleteAllButLatest}, and deletes the damaged snapshots and segments that a start has
+   * kept for an operator.
+   *
+   * @return false if an earlier snapshot remains, because it is being sent
+   */
+  public synchronized boolean eraseAllButLatest() throws IOException {
+    deleteOld(1);
+    for (Path path : DurableFiles.list(directory())) {
+      if (path.getFileName().toString().endsWith(CORRUPT_SUFFIX)) {
+        String name = path.getFileName().toString().replace(CORRUPT_SUFFIX, "");
+        if (Files.notExists(path.resolveSibling(name))) {
+          DurableFiles.delete(attachmentsOf(path.resolveSibling(name)));
+        }
+        Files.delete(path);
+      }
+    }
+    DurableFiles.delete(root().resolve(DiscardedLog.DIRECTORY));
+    for (Path changed : List.of(directory(), logDirectory(), root())) {
+      DurableFiles.forceDirectory(changed);
+    }
+    return listNewestFirst().size() == 1;
   }
 
   private synchronized void deleteOld(int remaining) throws IOException {

@@ -1,6 +1,7 @@
 package org.apache.ratis.server.raftlog.segmented;
 
 import java.lang.reflect.Field;
+import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.AutoCloseableLock;
 
@@ -15,6 +16,7 @@ public final class CachedSegments {
   private final SegmentedRaftLog log;
   private final Field loader;
   private final Field maxBytes;
+  private final Field worker;
   private final long usualMaxBytes;
 
   public CachedSegments(RaftLog log) {
@@ -24,6 +26,8 @@ public final class CachedSegments {
       loader.setAccessible(true);
       maxBytes = SegmentedRaftLog.class.getDeclaredField("segmentMaxSize");
       maxBytes.setAccessible(true);
+      worker = SegmentedRaftLog.class.getDeclaredField("fileLogWorker");
+      worker.setAccessible(true);
       usualMaxBytes = maxBytes.getLong(log);
     } catch (ReflectiveOperationException e) {
       throw unsupported(e);
@@ -88,6 +92,33 @@ public final class CachedSegments {
     } catch (IllegalAccessException e) {
       throw unsupported(e);
     }
+  }
+
+  /**
+   * Closes the open segment now, which also cuts off what its file had before. The next append
+   * begins a new one.
+   *
+   * @return the last index of the log
+   */
+  public long closeOpenSegment() {
+    try (AutoCloseableLock unused = log.writeLock()) {
+      LogSegment open = log.getRaftLogCache().getOpenSegment();
+      if (open != null && open.hasEntries()) {
+        ((SegmentedRaftLogWorker) worker.get(log)).closeLogSegment(open);
+        log.getRaftLogCache().rollOpenSegment(false);
+      }
+      return log.getNextIndex() - 1;
+    } catch (IllegalAccessException e) {
+      throw unsupported(e);
+    }
+  }
+
+  /**
+   * Deletes the closed segments up to an index that the snapshot covers. Ratis's own call does
+   * nothing for an index that it was given before, even if that segment was still open then.
+   */
+  public CompletableFuture<Long> purge(long index) {
+    return log.purgeImpl(index);
   }
 
   private static IllegalStateException unsupported(Exception cause) {
