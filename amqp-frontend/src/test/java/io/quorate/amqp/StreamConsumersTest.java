@@ -54,7 +54,7 @@ class StreamConsumersTest extends StreamFixture {
     }
     batch.txCommit();
     read(10, from(3)).expect("3 d");
-    broker.queues().streams().trim(ref(), 2).get(60, TimeUnit.SECONDS);
+    broker.queues().streams().trim(ref(), 2, "guest", true).get(60, TimeUnit.SECONDS);
     read(10, from(0)).expect("2 c", "3 d");
   }
 

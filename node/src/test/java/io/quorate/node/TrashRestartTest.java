@@ -38,6 +38,10 @@ class TrashRestartTest extends NodeFixture {
     quorate("queue declare events --type stream");
     quorate("message publish events first");
     quorate("queue delete events");
+    quorate("queue declare living --type stream");
+    quorate("message publish living trimmed");
+    quorate("stream trim living --before next");
+    quorate("message publish living kept");
     quorate("cluster backup " + directory.resolve("backup"));
     settings.put("data.dir", directory.resolve("restored").toString());
 
@@ -46,6 +50,9 @@ class TrashRestartTest extends NodeFixture {
     assertThat(quorate("trash restore orders")).contains("1,000 of 1,000");
     quorate("trash restore events");
     assertThat(quorate("queue peek events")).contains("first");
+    assertThat(quorate("queue peek living")).contains("kept").doesNotContain("trimmed");
+    quorate("trash restore living");
+    assertThat(quorate("queue peek living")).contains("kept", "trimmed");
   }
 
   @Test

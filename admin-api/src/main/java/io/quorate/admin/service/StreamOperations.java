@@ -147,7 +147,8 @@ public record StreamOperations(Services services, UserDefinition user, String vh
   // ---- messages
 
   /** Removes the messages before a place. That needs the right to delete the stream. */
-  public CompletableFuture<TrimStreamResponse> trim(String before, boolean isPlan) {
+  public CompletableFuture<TrimStreamResponse> trim(
+      String before, boolean isPlan, boolean isForever) {
     StreamStart end = parse(before);
     return operations()
         .deletableQueue(name)
@@ -160,7 +161,7 @@ public record StreamOperations(Services services, UserDefinition user, String vh
                             isPlan
                                 ? completedFuture(range)
                                 : streams()
-                                    .trim(stream.ref(), range.before())
+                                    .trim(stream.ref(), range.before(), user.name(), isForever)
                                     .thenApply(done -> range)))
         .thenApply(
             range ->

@@ -228,7 +228,9 @@ public final class ClusterMember implements AutoCloseable {
         new ClusterStreams(
             shards.clients().byShard(),
             shards.streams().reads()::read,
-            health.haltedReaders()::report),
+            health.haltedReaders()::report,
+            (stream, user) ->
+                catalog.replica().catalog().trashLabels().ofPurge(user).apply(stream)),
         trash,
         self.records());
   }

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.NavigableSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the records of what an entry does to messages. They are no part of the state.
@@ -154,8 +155,12 @@ public final class EntryRecords {
     }
   }
 
-  void onRetained(long streamId, long formerOffset, long firstOffset) {
-    addRange(RecordKind.RETENTION, streamId, formerOffset, firstOffset, List.of());
+  /**
+   * @param label null unless the trash takes the records
+   */
+  void onRetained(long streamId, long from, long before, @Nullable TrashLabel label) {
+    List<String> texts = label == null ? List.of() : textsOf(label.getDisposal());
+    addRange(RecordKind.RETENTION, streamId, from, before, texts);
   }
 
   private static List<String> textsOf(Disposal disposal) {

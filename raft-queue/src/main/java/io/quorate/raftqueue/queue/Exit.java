@@ -31,9 +31,11 @@ public enum Exit {
   EXPIRED(Fate.ASKED_FOR, Item.EXPIRED),
   /** The length limit held when the message came. */
   OVER_LENGTH(Fate.ASKED_FOR, Item.LENGTH_LIMIT),
+  /** The limits of a stream held when the record came, or looser ones would remove it too. */
   RETENTION(Fate.ASKED_FOR, Item.RETENTION),
   REPLACED(Fate.ASKED_FOR, Item.REPLACED),
   /** The queue knows its key, or the stream its publishing id. */
+  /** Also the publishing id of a named publisher of the stream protocol. */
   DUPLICATE_KEY(Fate.ASKED_FOR, Item.DUPLICATE),
   CANCELLED(Fate.ASKED_FOR, Item.CANCELLED),
   DELETED_FOREVER(Fate.ASKED_FOR, Item.DELETED),
@@ -42,9 +44,12 @@ public enum Exit {
   PURGED(Fate.TRASHED, Item.PURGED),
   /** As {@link #PURGED}. */
   QUEUE_DELETED(Fate.TRASHED, Item.QUEUE_DELETED),
+  /** As {@link #PURGED}. */
+  TRIMMED(Fate.TRASHED, Item.RETENTION),
   DELETED(Cause.MESSAGES_DELETED, Item.DELETED),
   EXPIRED_BY_NEW_LIMIT(Cause.NEW_LIMIT, Item.EXPIRED),
   OVER_NEW_LIMIT(Cause.NEW_LIMIT, Item.LENGTH_LIMIT),
+  RETENTION_BY_NEW_LIMIT(Cause.NEW_LIMIT, Item.RETENTION),
   DELIVERY_LIMIT(Cause.DELIVERY_LIMIT, Item.DELIVERY_LIMIT),
   DEAD_LETTER_UNROUTABLE(Cause.DEAD_LETTER_UNROUTABLE, Item.DEAD_LETTER_UNROUTABLE),
   DEAD_LETTER_REFUSED(Cause.DEAD_LETTER_REFUSED, Item.DEAD_LETTER_REFUSED),

@@ -137,7 +137,7 @@ final class MessageExits {
     return intake;
   }
 
-  private static TrashLabel.Builder labelOf(QueueState queue) {
+  static TrashLabel.Builder labelOf(QueueState queue) {
     try {
       return TrashLabel.newBuilder().mergeFrom(queue.trashLabel());
     } catch (InvalidProtocolBufferException e) {

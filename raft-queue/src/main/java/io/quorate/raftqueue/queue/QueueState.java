@@ -16,7 +16,7 @@ import io.quorate.raftqueue.digest.Digest;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
-import io.quorate.raftqueue.stream.Segments;
+import io.quorate.raftqueue.stream.SegmentHolders;
 import io.quorate.raftqueue.stream.StreamState;
 import java.util.Arrays;
 import java.util.List;
@@ -88,7 +88,7 @@ public final class QueueState {
   QueueState(
       QueueRecord record,
       QueueMessages messages,
-      Segments segments,
+      SegmentHolders segments,
       Digest digest,
       Annotations.Total annotated,
       DeduplicationKeys.Total keyTotal) {

@@ -15,6 +15,7 @@ import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.NoPages;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import io.quorate.raftqueue.stream.SegmentHolders;
 import io.quorate.raftqueue.stream.Segments;
 import io.quorate.raftqueue.stream.StreamState;
 import java.util.ArrayList;
@@ -57,7 +58,7 @@ public final class ShardState {
   private final List<QueueState> outboxes = new ArrayList<>();
 
   private final MessageStore store;
-  private final Segments segments;
+  private final SegmentHolders segments;
   private final Moves moves;
   private final ShardTrash trash;
   private int level;
@@ -90,7 +91,7 @@ public final class ShardState {
    */
   public ShardState(Pages pages, Segments segments) {
     this.store = new MessageStore(pages);
-    this.segments = segments;
+    this.segments = new SegmentHolders(segments);
     this.moves = new Moves(store.digest());
     this.trash = new ShardTrash(store);
   }
@@ -121,6 +122,11 @@ public final class ShardState {
 
   public ShardTrash trash() {
     return trash;
+  }
+
+  /** Of the streams, and of what the trash has of streams. */
+  public SegmentHolders segments() {
+    return segments;
   }
 
   public Holds holds() {

@@ -12,12 +12,11 @@ import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageCollector;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
-import io.quorate.raftqueue.stream.Segments;
+import io.quorate.raftqueue.stream.SegmentHolders;
 import io.quorate.raftqueue.stream.StreamState;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -25,6 +24,7 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +43,6 @@ public final class ShardTrash {
   private final Map<TrashLabel, TrashedQueue> growing = new HashMap<>();
 
   private final NavigableMap<Long, TrashedQueue> entries = new TreeMap<>();
-  private final Map<Long, StreamState> streams = new LinkedHashMap<>();
   private final MessageStore store;
   private long lastNumber;
 
@@ -77,11 +76,6 @@ public final class ShardTrash {
       summaries = entries.values().stream().map(TrashedQueue::summary).toList();
     }
     return summaries;
-  }
-
-  /** The deleted streams whose segments it keeps, by their ids. */
-  public Map<Long, StreamState> streams() {
-    return Collections.unmodifiableMap(streams);
   }
 
   long storedMessages() {
@@ -147,10 +141,28 @@ public final class ShardTrash {
    * @param label has a time if the messages of one request form an entry; else 0
    */
   Intake intake(TrashLabel label, long nowMs) {
+    return new Intake(openEntry(label, nowMs, entry -> true), nowMs);
+  }
+
+  /**
+   * Keeps records that a stream is about to remove, and copies none. An entry has no gap, so they
+   * begin a new one unless they follow those that it has.
+   *
+   * @param label as for {@link #intake}
+   */
+  void addRecords(TrashLabel label, StreamState stream, long from, long before, long nowMs) {
+    TrashedQueue entry = openEntry(label, nowMs, open -> open.isFollowedBy(from));
+    remove(entry);
+    entry.takeRecords(stream, from, before, nowMs);
+    add(entry);
+  }
+
+  private TrashedQueue openEntry(TrashLabel label, long nowMs, Predicate<TrashedQueue> isFit) {
     TrashedQueue entry = growing.get(label);
     if (entry != null
-        && label.getTimeMs() == 0
-        && nowMs - entry.record().getLabel().getTimeMs() >= PERIOD_MS) {
+        && (!isFit.test(entry)
+            || (label.getTimeMs() == 0
+                && nowMs - entry.record().getLabel().getTimeMs() >= PERIOD_MS))) {
       entry.close();
       entry = null;
     }
@@ -164,7 +176,7 @@ public final class ShardTrash {
       entry = new TrashedQueue(record, store.createCollection(lastNumber, 1), null);
       add(entry);
     }
-    return new Intake(entry, nowMs);
+    return entry;
   }
 
   /** Adds the messages of one operation to an entry. */
@@ -254,10 +266,6 @@ public final class ShardTrash {
     if (entry.isOpen()) {
       growing.put(entry.key(), entry);
     }
-    StreamState stream = entry.stream();
-    if (stream != null) {
-      streams.put(stream.id(), stream);
-    }
     store.digest().add(entry.hash());
     summaries = null;
   }
@@ -267,10 +275,6 @@ public final class ShardTrash {
     if (entry.isOpen()) {
       growing.remove(entry.key());
     }
-    StreamState stream = entry.stream();
-    if (stream != null) {
-      streams.remove(stream.id());
-    }
     store.digest().add(-entry.hash());
     summaries = null;
   }
@@ -278,7 +282,7 @@ public final class ShardTrash {
   // ---- snapshots
 
   /** Returns where the messages of the entry go, which follow its record. */
-  QueueMessages restore(QueueRecord record, Segments segments) {
+  QueueMessages restore(QueueRecord record, SegmentHolders segments) {
     long id = record.getQueueId();
     long number = record.getTrash().getNumber();
     QueueMessages messages =

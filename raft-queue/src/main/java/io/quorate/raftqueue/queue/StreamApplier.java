@@ -162,10 +162,7 @@ final class StreamApplier {
     QueueState queue = state.quarantines().has(id) ? null : state.reach(id);
     StreamState stream = queue == null ? null : queue.stream();
     if (queue != null && stream != null) {
-      long before = stream.firstOffset();
-      stream.retain(retain);
-      state.countStreamRecords(id, Exit.RETENTION.item(), stream.firstOffset() - before);
-      state.records().onRetained(id, before, stream.firstOffset());
+      new StreamExits(state, queue, stream, timeMs).apply(retain);
       listener.of(queue).onCutApplied(queue);
     }
   }

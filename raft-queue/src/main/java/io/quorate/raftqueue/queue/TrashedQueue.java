@@ -81,16 +81,14 @@ public final class TrashedQueue {
   /** Its summary has no bindings. */
   public TrashSummary summary() {
     if (summary == null) {
-      if (record.hasGrowth()) {
+      if (stream != null) {
+        indexBytes =
+            (long) SEGMENT_HEAP_BYTES
+                * (stream.segments().size() + stream.offsets().size() + stream.lastIds().size());
+      } else if (record.hasGrowth()) {
         indexBytes = messages.roughIndexBytes();
       } else if (indexBytes < 0 || remaining() == 0) {
-        indexBytes =
-            stream == null
-                ? messages.indexBytes()
-                : (long) SEGMENT_HEAP_BYTES
-                    * (stream.segments().size()
-                        + stream.offsets().size()
-                        + stream.lastIds().size());
+        indexBytes = messages.indexBytes();
       }
       summary =
           TrashSummary.newBuilder()
@@ -165,6 +163,19 @@ public final class TrashedQueue {
           record.toBuilder().setGrowth(record.getGrowth().toBuilder().setIsClosed(true)).build();
       summary = null;
     }
+  }
+
+  /** Whether it can take the records of a stream from this offset on. */
+  boolean isFollowedBy(long offset) {
+    return stream == null || stream.nextOffset() == offset;
+  }
+
+  void takeRecords(StreamState source, long from, long before, long nowMs) {
+    if (stream == null) {
+      stream = source.newPart(from);
+    }
+    source.share(stream, before);
+    onGrown(before - from, 0, 0, nowMs);
   }
 
   /** It has taken messages from this range of positions, which is empty if they had none. */

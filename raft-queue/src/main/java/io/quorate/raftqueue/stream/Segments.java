@@ -21,7 +21,7 @@ public interface Segments {
         public void delete(long streamId, long segment) {}
 
         @Override
-        public void shorten(long streamId, Segment whole, Segment rest) {}
+        public void copyRest(long streamId, Segment whole, Segment rest) {}
 
         @Override
         public void deleteStream(long streamId) {}
@@ -34,14 +34,14 @@ public interface Segments {
    */
   void append(long streamId, long segment, long position, Block block);
 
-  /** Retention has removed all records of a segment. */
+  /** Neither the stream nor the trash needs a segment any more. */
   void delete(long streamId, long segment);
 
   /**
-   * Replaces a segment with its last blocks. The log may not have them any more, so they must be on
-   * disk before the whole is deleted.
+   * Makes a new segment of the last blocks of another. The log may not have them any more, so they
+   * must be on disk before a later call deletes the whole.
    */
-  void shorten(long streamId, Segment whole, Segment rest);
+  void copyRest(long streamId, Segment whole, Segment rest);
 
   void deleteStream(long streamId);
 }

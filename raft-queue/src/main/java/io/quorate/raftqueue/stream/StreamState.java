@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariant between two entries: the segments follow each other without a gap, the last one ends
  * at {@link #nextOffset}, and the first one has {@link #firstOffset}. An empty stream has none.
+ *
+ * <p>The trash keeps a <em>part</em> of a stream in this form too. A part gets no blocks, and its
+ * last segment can go on beyond its next offset.
  */
 public final class StreamState {
 
@@ -43,7 +47,7 @@ public final class StreamState {
   private static final int REFERENCES = 4;
 
   private final long id;
-  private final Segments files;
+  private final SegmentHolders files;
   private final Digest digest;
   private final List<Segment> segments = new ArrayList<>();
   private final NamedNumbers offsets;
@@ -65,7 +69,7 @@ public final class StreamState {
   /**
    * @param record the default for a new stream
    */
-  public StreamState(long id, StreamRecord record, Segments files, Digest digest) {
+  public StreamState(long id, StreamRecord record, SegmentHolders files, Digest digest) {
     this.id = id;
     this.files = files;
     this.digest = digest;
@@ -79,6 +83,7 @@ public final class StreamState {
     this.references = new NamedNumbers(id, REFERENCES, record.getReferencesList(), digest);
     segments(record).forEach(this::addSegment);
     updateDigest();
+    files.add(this);
   }
 
   /** The segments that a snapshot lists. */
@@ -162,7 +167,7 @@ public final class StreamState {
     return find(segment -> segment.lastTimeMs() >= timeMs);
   }
 
-  private @Nullable Segment find(Predicate<Segment> isLateEnough) {
+  @Nullable Segment find(Predicate<Segment> isLateEnough) {
     int low = 0;
     int high = segments.size();
     while (low < high) {
@@ -174,6 +179,24 @@ public final class StreamState {
       }
     }
     return low == segments.size() ? null : segments.get(low);
+  }
+
+  /**
+   * Where the stream begins under these limits. A segment goes when all its records are too old, or
+   * when the later ones fill the stream.
+   */
+  public long firstKept(long maxBytes, long maxAgeMs, long nowMs) {
+    long first = firstOffset;
+    long laterBytes = bytes;
+    for (Segment segment : segments) {
+      laterBytes -= segment.bytes();
+      if (laterBytes < Math.max(1, maxBytes)
+          && Math.max(0, nowMs - segment.lastTimeMs()) < maxAgeMs) {
+        break;
+      }
+      first = segment.nextOffset();
+    }
+    return first;
   }
 
   /** What consumers have stored, by their names, the least recent first; a view. */
@@ -243,9 +266,11 @@ public final class StreamState {
     firstOffset = Math.max(firstOffset, Math.min(retain.getFirstOffset(), nextOffset));
     int removed = 0;
     while (removed < segments.size() && segments.get(removed).nextOffset() <= firstOffset) {
-      files.delete(id, subtract(segments.get(removed++)).firstOffset());
+      subtract(segments.get(removed++));
     }
+    List<Segment> released = List.copyOf(segments.subList(0, removed));
     segments.subList(0, removed).clear();
+    files.release(id, released);
     isLastOpen &=
         !retain.getClose()
             && !segments.isEmpty()
@@ -256,22 +281,38 @@ public final class StreamState {
     updateDigest();
   }
 
-  /** The oldest segment; null if there is none, or if it still grows. */
-  public @Nullable Segment firstClosed() {
-    return segments.size() > (isLastOpen ? 1 : 0) ? segments.get(0) : null;
+  /** A part without records, which {@link #share} can fill from an offset on. */
+  public StreamState newPart(long offset) {
+    StreamRecord empty =
+        StreamRecord.newBuilder().setFirstOffset(offset).setNextOffset(offset).build();
+    return new StreamState(id, empty, files, digest);
   }
 
   /**
-   * Adds to the segments of a later state the present one of which their first is the rest. Until
-   * this replica shortens it too, only its file has those records.
+   * Extends a part by records of this stream, before {@link #retain} removes them. Both then list
+   * the same files.
+   *
+   * @param before the part's new next offset. The segments of this stream have all records up to it
    */
-  public List<Segment> withSourceOf(List<Segment> later) {
-    List<Segment> kept = new ArrayList<>(later);
-    Segment source = later.isEmpty() ? null : segmentFrom(later.get(0).firstOffset());
-    if (source != null && source.firstOffset() < later.get(0).firstOffset()) {
-      kept.add(0, source);
+  public void share(StreamState part, long before) {
+    long covered =
+        part.segments.isEmpty()
+            ? part.nextOffset
+            : part.segments.get(part.segments.size() - 1).nextOffset();
+    while (covered < before) {
+      Segment next = Objects.requireNonNull(segmentFrom(covered));
+      part.addSegment(next);
+      covered = next.nextOffset();
     }
-    return kept;
+    part.nextOffset = before;
+    part.updateDigest();
+    isLastOpen &= covered < nextOffset; // a shared segment must not grow
+    updateDigest();
+  }
+
+  /** The oldest segment; null if there is none, or if it still grows. */
+  public @Nullable Segment firstClosed() {
+    return segments.size() > (isLastOpen ? 1 : 0) ? segments.get(0) : null;
   }
 
   private void shortenFirst(Segment rest) {
@@ -301,12 +342,12 @@ public final class StreamState {
 
   public void delete() {
     block = null;
+    files.remove(this);
     segments.forEach(this::subtract);
     segments.clear();
     offsets.clear();
     references.clear();
     digest.add(-hash);
-    files.deleteStream(id);
   }
 
   private void addSegment(Segment segment) {

@@ -20,6 +20,7 @@ import io.quorate.raftqueue.api.stream.StreamCursor;
 import io.quorate.raftqueue.api.stream.StreamFilter;
 import io.quorate.raftqueue.api.stream.StreamRead;
 import io.quorate.raftqueue.api.trash.Trash;
+import io.quorate.raftqueue.api.trash.TrashEntry;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.system.DurableFiles;
 import io.quorate.raftqueue.system.FreePort;
@@ -274,7 +275,7 @@ class StreamFilesTest {
     assertThat(next.get(60, SECONDS).next().offset()).isEqualTo(published);
 
     int survivor = cluster.leader(outside, 0);
-    streams(outside).trim(stream, late + 5).get(60, SECONDS);
+    streams(outside).trim(stream, late + 5, "guest", true).get(60, SECONDS);
     await(() -> segments(survivor).size() == 1);
     assertThat(read(outside, overtaken, WAITS)).isEqualTo(range(late + 5, published));
     assertThat(cluster.counter(outside, "quorate.segments.skips")).isEqualTo(1);
@@ -305,7 +306,7 @@ class StreamFilesTest {
     Path kept = segments(3).get(1);
     long before = bytes(3) - Files.size(expired);
     publish(1, 3 * SEGMENT, LARGE);
-    streams(1).trim(stream, firstOffset(kept)).get(60, SECONDS);
+    streams(1).trim(stream, firstOffset(kept), "guest", true).get(60, SECONDS);
     awaitPurgedLogs(1, 2);
 
     cluster.start(3);
@@ -346,7 +347,8 @@ class StreamFilesTest {
     Files.delete(segments(3).get(0));
     long limit = 3_000_000;
     PolicyDefinition policy =
-        new PolicyDefinition("/", "limit", false, "s", "all", 0, Map.of("max-length-bytes", limit));
+        new PolicyDefinition(
+            "/", "limit", false, "s", "all", 0, Map.of("max-length-bytes", limit, "trash", false));
     cluster.broker(1).changeCatalog(new CatalogChange.PutPolicy(policy)).get(60, SECONDS);
     await(() -> streams(1).stats(stream).join().bytes() < limit + LARGE);
     assertSameFiles(2, 1);
@@ -364,6 +366,59 @@ class StreamFilesTest {
     }
     assertThat(cluster.counter(1, "quorate.segments.damages")).isZero();
     assertThat(cluster.counter(2, "quorate.segments.damages")).isZero();
+  }
+
+  @Test
+  void theFilesOfTheTrashAreCopiedRepairedAndFreed() throws Exception {
+    start(nodes(3));
+    cluster.stop(3);
+    publish(1, 2 * SEGMENT + 52, LARGE);
+    streams(1).trim(stream, SEGMENT / 2, "guest", false).get(60, SECONDS);
+    awaitPurgedLogs(1, 2);
+    Map<String, Object> keys = Map.of("max-length-bytes", 3_000_000L);
+    PolicyDefinition policy = new PolicyDefinition("/", "limit", false, "s", "all", 0, keys);
+    cluster.broker(1).changeCatalog(new CatalogChange.PutPolicy(policy)).get(60, SECONDS);
+    await(() -> streams(1).stats(stream).join().bytes() < 3_000_000 + LARGE);
+    long first = streams(1).stats(stream).get(60, SECONDS).firstOffset();
+    await(() -> segments(1).stream().anyMatch(file -> firstOffset(file) == first));
+    Trash trash = cluster.broker(1).trash();
+    List<TrashEntry> entries = trash.list(null, null, 60_000).get(60, SECONDS).entries();
+    assertThat(entries)
+        .map(TrashEntry::remaining)
+        .containsExactly(first - SEGMENT / 2, SEGMENT / 2L);
+    List<Path> files = segments(1);
+    assertThat(firstOffset(files.get(0))).isZero();
+
+    cluster.start(3);
+    awaitCurrent(3);
+    assertHasAll(3, first);
+    cluster.stop(2);
+    // The trash has a whole segment, and the stream its rest.
+    flip(segments(2).get(files.size() - 2), LARGE);
+    flip(segments(2).get(files.size() - 1), LARGE);
+    cluster.scrubRate(256 << 20).start(2);
+    for (int node = 2; node <= 3; node++) {
+      Path own = directoryOf(node);
+      await(
+          () -> files.stream().allMatch(one -> hasSameBytes(one, own.resolve(one.getFileName()))));
+    }
+
+    trash.drop(entries.subList(0, 1)).get(60, SECONDS);
+    awaitSegments(0L, first);
+    trash.drop(entries.subList(1, 2)).get(60, SECONDS);
+    awaitSegments(first);
+    assertHasAll(2, first);
+  }
+
+  private void awaitSegments(Long... firstOffsets) {
+    for (int node : List.of(1, 2, 3)) {
+      await(
+          () ->
+              segments(node).stream()
+                  .map(StreamFilesTest::firstOffset)
+                  .toList()
+                  .equals(List.of(firstOffsets)));
+    }
   }
 
   private static boolean hasSameBytes(Path file, Path other) {
@@ -422,7 +477,7 @@ class StreamFilesTest {
     awaitPurgedLogs(2);
     Path deleted = segments(2).get(0);
     long first = firstOffset(segments(2).get(1));
-    streams(1).trim(stream, first).get(60, SECONDS);
+    streams(1).trim(stream, first, "guest", true).get(60, SECONDS);
     await(() -> !Files.exists(deleted));
     cluster.stop(1);
     cluster.stop(2);
@@ -510,7 +565,7 @@ class StreamFilesTest {
             () -> BackupTest.write(cluster.member(1).status().backup(), directory.resolve("copy")))
         .hasMessageContaining("is damaged");
 
-    streams(1).trim(stream, second).get(60, SECONDS);
+    streams(1).trim(stream, second, "guest", true).get(60, SECONDS);
     assertThat(read.get(60, SECONDS).blocks().get(0).firstOffset()).isEqualTo(second);
     await(() -> cluster.gauge(1, "quorate.segments.damaged") == 0 && segments(1).size() == 1);
 
@@ -602,7 +657,7 @@ class StreamFilesTest {
     var backup = cluster.member(nodeWithoutReplica()).status().backup();
     BackupTest.writeFirstData(backup, target);
     publish(1, 10, LARGE);
-    streams(1).trim(stream, published).get(60, SECONDS);
+    streams(1).trim(stream, published, "guest", true).get(60, SECONDS);
     cluster
         .member(1)
         .peers()

@@ -32,10 +32,10 @@ class ExitsTest {
           .that()
           .doNotBelongToAnyOf(
               MessageExits.class,
-              // These delete a whole queue or cut a stream, after the trash has taken its part.
+              StreamExits.class,
+              // These delete a whole queue, after the trash has taken its part.
               ShardState.class,
               QueueState.class,
-              StreamApplier.class,
               // These remove from the trash, and from the copy of a queue that moves.
               TrashedQueue.class,
               MessageRanges.class,

@@ -35,6 +35,7 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.digest.Digest;
 import io.quorate.raftqueue.queue.ShardState.Outcome;
 import io.quorate.raftqueue.stream.MemorySegments;
+import io.quorate.raftqueue.stream.SegmentHolders;
 import io.quorate.raftqueue.stream.Segments;
 import io.quorate.raftqueue.stream.StreamState;
 import java.util.ArrayList;
@@ -1030,7 +1031,8 @@ final class ShardModel {
       if (queue.stream != null) {
         stream = queue.stream.toRecord();
         Digest fromScratch = new Digest();
-        StreamState unused = new StreamState(entry.getKey(), stream, Segments.NONE, fromScratch);
+        StreamState unused =
+            new StreamState(entry.getKey(), stream, new SegmentHolders(Segments.NONE), fromScratch);
         digest += fromScratch.value();
       }
       queueDumps.put(

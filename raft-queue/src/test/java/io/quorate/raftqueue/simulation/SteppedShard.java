@@ -43,6 +43,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -597,7 +598,10 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   }
 
   private QueueDefinition definition(long id) {
-    Map<String, Object> arguments = hasStreams ? Map.of("x-queue-type", "stream") : queueArguments;
+    Map<String, Object> arguments = new HashMap<>(queueArguments);
+    if (hasStreams) {
+      arguments.put("x-queue-type", "stream");
+    }
     QueueDefinition queue =
         new QueueDefinition(
             new QueueRef(id, SimRaft.SHARD),

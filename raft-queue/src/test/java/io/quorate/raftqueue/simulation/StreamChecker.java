@@ -91,7 +91,7 @@ final class StreamChecker implements Segments {
   public void delete(long streamId, long segment) {}
 
   @Override
-  public void shorten(long streamId, Segment whole, Segment rest) {}
+  public void copyRest(long streamId, Segment whole, Segment rest) {}
 
   @Override
   public void deleteStream(long streamId) {

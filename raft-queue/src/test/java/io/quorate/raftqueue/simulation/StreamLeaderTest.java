@@ -208,6 +208,21 @@ class StreamLeaderTest {
     assertThat(stats().records()).isZero();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void logsOnlyALimitOfAPolicyAndThatOnceBeforeTheRecords(boolean isOwn) {
+    shard.queueArguments = isOwn ? Map.of("x-max-length-bytes", 8_000) : Map.of();
+    limit("x-max-length-bytes", 8_000);
+    appendEachSecond(20);
+    failOver();
+    appendEachSecond(20);
+
+    assertThat(stats().firstOffset()).isPositive();
+    assertThat(shard.committed()).filteredOn(Operation::hasSetLimits).hasSize(isOwn ? 0 : 1);
+    assertThat(shard.committed().stream().dropWhile(operation -> !operation.hasAppend()))
+        .noneMatch(Operation::hasSetLimits);
+  }
+
   @Test
   void shortensASegmentFromBeforeItsSizeLimit() {
     appendEachSecond(100);
@@ -280,12 +295,12 @@ class StreamLeaderTest {
   @Test
   void trimsUpToTheEndAtMost() {
     appendAt(0, 5, 10);
-    get(streams.trim(STREAM, 2));
+    get(streams.trim(STREAM, 2, "guest", true));
     assertThat(stats().firstOffset()).isEqualTo(2);
-    get(streams.trim(STREAM, 1));
+    get(streams.trim(STREAM, 1, "guest", true));
     assertThat(stats().firstOffset()).isEqualTo(2);
 
-    get(streams.trim(STREAM, Long.MAX_VALUE));
+    get(streams.trim(STREAM, Long.MAX_VALUE, "guest", true));
     appendAt(0, 1, 10);
 
     assertThat(stats().firstOffset()).isEqualTo(5);
@@ -343,7 +358,7 @@ class StreamLeaderTest {
     streams.storeOffset(STREAM, "", 1, true, outcomes::add);
     assertRefused(streams.join(queue, "g", 0, new Recorder()), "expected a stream, got a queue");
     assertRefused(streams.storedOffset(queue, "c"), "expected a stream, got a queue");
-    assertRefused(streams.trim(queue, 1), "expected a stream, got a queue");
+    assertRefused(streams.trim(queue, 1, "guest", true), "expected a stream, got a queue");
     assertThat(outcomes).containsExactly(Outcome.REJECTED, Outcome.REJECTED, Outcome.REJECTED);
   }
 

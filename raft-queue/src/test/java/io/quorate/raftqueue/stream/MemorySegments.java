@@ -34,7 +34,7 @@ public final class MemorySegments implements Segments {
   }
 
   @Override
-  public void shorten(long streamId, Segment whole, Segment rest) {
+  public void copyRest(long streamId, Segment whole, Segment rest) {
     ByteString file =
         written.getOrDefault(new Name(streamId, whole.firstOffset()), ByteString.EMPTY);
     Name name = new Name(streamId, rest.firstOffset());
@@ -43,7 +43,6 @@ public final class MemorySegments implements Segments {
       written.put(name, kept);
       forced.put(name, kept);
     }
-    delete(streamId, whole.firstOffset());
   }
 
   @Override

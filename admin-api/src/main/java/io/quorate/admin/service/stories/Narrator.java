@@ -179,7 +179,10 @@ record Narrator(
           removed + ": a queue of its dead-letter exchange has refused the message";
       case PURGED, QUEUE_DELETED -> removal(record, queue);
       case TRASHED -> trashed(record);
-      case RETENTION -> "removed from " + queue + " by its retention, or by a trim";
+      case RETENTION ->
+          record.texts().isEmpty()
+              ? "removed from " + queue + " by its retention, or by a trim"
+              : removal(record, queue);
       case OMITTED, QUEUE_GONE -> "further steps are left out here, because there are too many";
     };
   }
@@ -229,7 +232,9 @@ record Narrator(
     String what =
         switch (record.text(0)) {
           case "" -> record.kind() == RecordKind.PURGED ? "purged from %s" : "deleted with %s";
-          case "purged" -> "purged from %s";
+          case "purged" ->
+              record.kind() == RecordKind.RETENTION ? "trimmed from %s" : "purged from %s";
+          case "new_limit" -> "removed from %s by a retention that did not hold when it came";
           case "expired" -> "deleted with %s, which was unused for too long (expires)";
           case "auto_deleted" -> "deleted with %s, which had lost its last consumer (auto-delete)";
           case "vhost_deleted" -> "deleted with %s and its virtual host";

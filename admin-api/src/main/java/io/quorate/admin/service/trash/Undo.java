@@ -7,6 +7,7 @@ import io.quorate.admin.v1.UndoOffer;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.api.trash.Trash;
 import io.quorate.raftqueue.api.trash.TrashEntry;
@@ -33,11 +34,39 @@ public final class Undo {
     if (stats == null || stats.messages() == 0) {
       return NEEDLESS;
     }
-    String obstacle = broker.trash().whyNotKept(queue);
+    return foresee(broker.trash(), queue, sizeOf(queue, stats));
+  }
+
+  private static UndoOffer foresee(Trash trash, QueueDefinition queue, Trash.Size size) {
+    String obstacle = trash.whyNotKept(queue);
     if (obstacle == null) {
-      obstacle = broker.trash().whyNoRoom(List.of(sizeOf(queue, stats)));
+      obstacle = trash.whyNoRoom(List.of(size));
     }
     return obstacle == null ? NEEDLESS : impossible(obstacle);
+  }
+
+  /**
+   * Finds the entry of a trim that has just been answered, or tells what to expect of a plan.
+   *
+   * @param stream null if the trim is for ever
+   */
+  public static CompletableFuture<UndoOffer> ofTrim(
+      Broker broker, @Nullable QueueDefinition stream, long messages, boolean isPlan, long waitMs) {
+    if (stream == null || messages == 0) {
+      return completedFuture(NEEDLESS);
+    } else if (broker.catalog().membership().level() < Release.LEVEL_5) {
+      return completedFuture(impossible("the trash keeps no trim below feature level 5"));
+    } else if (!isPlan) {
+      return find(broker.trash(), stream, true, messages, waitMs);
+    }
+    return broker
+        .streams()
+        .stats(stream.ref())
+        .thenApply(
+            all -> {
+              long bytes = all.bytes() / Math.max(1, all.records()) * messages;
+              return foresee(broker.trash(), stream, Trash.Size.estimate(stream, messages, bytes));
+            });
   }
 
   private static Trash.Size sizeOf(QueueDefinition queue, QueueStats stats) {

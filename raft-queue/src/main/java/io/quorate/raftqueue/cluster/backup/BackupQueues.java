@@ -217,7 +217,7 @@ public final class BackupQueues {
         blocks = Block.readAll(UnsafeByteOperations.unsafeWrap(Files.readAllBytes(file)));
         loaded = segment;
       }
-      return SavedParts.ofBlocks(blocks, offset);
+      return SavedParts.ofBlocks(blocks, offset, stream.nextOffset());
     }
   }
 }

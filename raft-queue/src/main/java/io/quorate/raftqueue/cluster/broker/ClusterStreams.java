@@ -5,6 +5,7 @@ import io.quorate.log.v1.Append;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Retain;
 import io.quorate.log.v1.StoreOffset;
+import io.quorate.log.v1.TrashLabel;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
@@ -39,16 +40,27 @@ public final class ClusterStreams implements Streams {
         QueueRef stream, StreamCursor cursor, StreamRead.Options options);
   }
 
+  /** Gives a trim its label, or null if the records do not go to the trash. */
+  @FunctionalInterface
+  public interface Labels {
+    @Nullable TrashLabel ofTrim(long streamId, String user);
+  }
+
   private final Map<Integer, ShardClient> clients;
+  private final Labels labels;
   private final Reader reader;
   private final ObjLongConsumer<ReaderHalt> halts;
 
   public ClusterStreams(Map<Integer, ShardClient> clients, Reader reader) {
-    this(clients, reader, (halted, offset) -> {});
+    this(clients, reader, (halted, offset) -> {}, (stream, user) -> null);
   }
 
   public ClusterStreams(
-      Map<Integer, ShardClient> clients, Reader reader, ObjLongConsumer<ReaderHalt> halts) {
+      Map<Integer, ShardClient> clients,
+      Reader reader,
+      ObjLongConsumer<ReaderHalt> halts,
+      Labels labels) {
+    this.labels = labels;
     this.halts = halts;
     this.clients = clients;
     this.reader = reader;
@@ -92,7 +104,8 @@ public final class ClusterStreams implements Streams {
 
   /** The requests around it have a timeout, which an operation lacks. */
   @Override
-  public CompletableFuture<Void> trim(QueueRef stream, long firstOffset) {
+  public CompletableFuture<Void> trim(
+      QueueRef stream, long firstOffset, String user, boolean isForever) {
     return stats(stream)
         .thenCompose(
             before -> {
@@ -100,6 +113,10 @@ public final class ClusterStreams implements Streams {
               long first = Math.min(firstOffset, before.nextOffset());
               Retain.Builder retain =
                   Retain.newBuilder().setQueueId(stream.id()).setFirstOffset(first);
+              TrashLabel label = isForever ? null : labels.ofTrim(stream.id(), user);
+              if (label != null) {
+                retain.setLabel(label);
+              }
               send(stream, Operation.newBuilder().setRetain(retain), 0, true, outcome -> {});
               return stats(stream)
                   .thenAccept(

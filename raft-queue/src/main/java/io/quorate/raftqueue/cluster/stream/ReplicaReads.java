@@ -3,6 +3,7 @@ package io.quorate.raftqueue.cluster.stream;
 import io.quorate.link.v1.BlocksQuery.Purpose;
 import io.quorate.raftqueue.api.stream.StreamCursor;
 import io.quorate.raftqueue.api.stream.StreamRead;
+import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.shard.ReplicaStreams.Applied;
 import io.quorate.raftqueue.stream.Segment;
 import io.quorate.raftqueue.stream.StreamState;
@@ -52,27 +53,22 @@ final class ReplicaReads {
 
   private void serve(Read read, Applied applied) {
     Query query = read.query();
-    StreamState stream = ShardStreams.stream(applied, query.streamId());
+    if (query.purpose() == Purpose.COPY) {
+      serveCopy(read, applied);
+      return;
+    }
+    QueueState queue = applied.state().queue(query.streamId());
+    StreamState stream = queue == null ? null : queue.stream();
     long first = stream == null ? 0 : stream.firstOffset();
     long end = stream == null ? 0 : stream.nextOffset();
-    boolean isCopy = query.purpose() == Purpose.COPY;
     StreamCursor from = query.cursor();
-    long offset = isCopy ? from.offset() : Math.max(from.offset(), first);
+    long offset = Math.max(from.offset(), first);
     Segment segment = stream == null ? null : stream.segmentFrom(offset);
     if (stream != null && segment != null && segment.lastTimeMs() < from.timeMs()) {
       segment = stream.segmentSince(from.timeMs());
     }
-    if (isCopy && (segment == null || segment.firstOffset() > offset)) {
-      if (applied.index() < query.index()) {
-        read.result().completeExceptionally(new IOException("the replica is behind"));
-      } else {
-        read.result().complete(new StreamRead(List.of(), from, first, end));
-      }
-    } else if (segment != null) {
-      offset = Math.max(offset, segment.firstOffset());
-      boolean keepsHint = offset == from.offset() && offset > segment.firstOffset();
-      StreamCursor start = new StreamCursor(offset, from.timeMs(), keepsHint ? from.hint() : 0);
-      scan(read, segment, new BlockScan(start, query.maxBytes(), query.filter()), first, end);
+    if (segment != null) {
+      scan(read, segment, Math.max(offset, segment.firstOffset()), first, end);
     } else if (read.mayWait().getAsBoolean()) {
       waiting.computeIfAbsent(query.streamId(), any -> new ArrayList<>()).add(read);
     } else {
@@ -82,8 +78,31 @@ final class ReplicaReads {
     }
   }
 
-  private void scan(Read read, Segment segment, BlockScan scan, long first, long end) {
+  /**
+   * A copy also gets the records that only the trash has. Its result has the offsets of the segment
+   * that has the cursor, or else of the next one.
+   */
+  private void serveCopy(Read read, Applied applied) {
     Query query = read.query();
+    long offset = query.cursor().offset();
+    Segment segment = applied.state().segments().segmentFrom(query.streamId(), offset);
+    long first = segment == null ? 0 : segment.firstOffset();
+    long end = segment == null ? 0 : segment.nextOffset();
+    if (segment != null && first <= offset) {
+      scan(read, segment, offset, first, end);
+    } else if (applied.index() < query.index()) {
+      read.result().completeExceptionally(new IOException("the replica is behind"));
+    } else {
+      read.result().complete(new StreamRead(List.of(), query.cursor(), first, end));
+    }
+  }
+
+  private void scan(Read read, Segment segment, long offset, long first, long end) {
+    Query query = read.query();
+    StreamCursor from = query.cursor();
+    boolean keepsHint = offset == from.offset() && offset > segment.firstOffset();
+    StreamCursor start = new StreamCursor(offset, from.timeMs(), keepsHint ? from.hint() : 0);
+    BlockScan scan = new BlockScan(start, query.maxBytes(), query.filter());
     Runnable complete =
         () -> read.result().complete(new StreamRead(scan.blocks(), scan.cursor(), first, end));
     long written = shard.files().scanMemory(query.streamId(), segment, scan);

@@ -2,11 +2,11 @@ package io.quorate.raftqueue.cluster.stream;
 
 import io.quorate.raftqueue.shard.ReplicaStreams.Applied;
 import io.quorate.raftqueue.stream.Segment;
+import io.quorate.raftqueue.stream.SegmentHolders;
 import io.quorate.raftqueue.stream.StreamState;
 import io.quorate.raftqueue.stream.disk.DiskSegments;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -118,17 +118,18 @@ final class SegmentAudit {
 
   /** Deletes the files that the state does not list. Returns those that it does. */
   private List<Listed> sweep(Applied applied) {
-    Map<Long, List<Segment>> kept = new HashMap<>();
     List<Listed> all = new ArrayList<>();
     if (!shard.copier().settle(applied)) {
       return all;
     }
     isRequested.set(false);
-    for (StreamState stream : ShardStreams.streams(applied.state())) {
-      kept.put(stream.id(), List.copyOf(stream.segments()));
-      stream.segments().forEach(segment -> all.add(new Listed(stream.id(), segment)));
+    Map<Long, List<Segment>> kept = applied.state().segments().list();
+    kept.forEach((id, segments) -> segments.forEach(one -> all.add(new Listed(id, one))));
+    Map<Long, List<Segment>> shortenable = new HashMap<>();
+    for (StreamState stream : applied.state().index().streams()) {
+      shortenable.put(stream.id(), List.copyOf(stream.segments()));
     }
-    if (!shard.files().keepOnly(kept)) {
+    if (!shard.files().keepOnly(kept, shortenable)) {
       request();
     }
     return all;
@@ -141,22 +142,20 @@ final class SegmentAudit {
   }
 
   private List<Listed> nextToScrub(Applied applied) {
-    List<StreamState> streams = new ArrayList<>(ShardStreams.streams(applied.state()));
-    streams.removeIf(stream -> stream.id() < nextStream);
-    streams.sort(Comparator.comparingLong(StreamState::id));
+    SegmentHolders held = applied.state().segments();
     List<Listed> chosen = new ArrayList<>();
-    for (StreamState stream : streams) {
-      nextOffset = stream.id() == nextStream ? nextOffset : 0;
-      nextStream = stream.id();
-      for (Segment next = stream.segmentFrom(nextOffset);
+    for (long id : held.streamIdsFrom(nextStream)) {
+      nextOffset = id == nextStream ? nextOffset : 0;
+      nextStream = id;
+      for (Segment next = held.segmentStartingFrom(id, nextOffset);
           next != null;
-          next = stream.segmentFrom(nextOffset)) {
+          next = held.segmentStartingFrom(id, nextOffset)) {
         if (credit.get() <= 0) {
           return chosen;
         }
         credit.addAndGet(-next.bytes() - FILE_BYTES);
-        chosen.add(new Listed(stream.id(), next));
-        nextOffset = next.nextOffset();
+        chosen.add(new Listed(id, next));
+        nextOffset = next.firstOffset() + 1;
       }
     }
     credit.addAndGet(-PASS_BYTES);

@@ -10,7 +10,6 @@ import io.quorate.raftqueue.api.stream.StreamFilter;
 import io.quorate.raftqueue.api.stream.StreamRead;
 import io.quorate.raftqueue.shard.ReplicaStreams.Applied;
 import io.quorate.raftqueue.stream.Segment;
-import io.quorate.raftqueue.stream.StreamState;
 import io.quorate.raftqueue.stream.disk.SegmentFile;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -146,10 +145,8 @@ final class SegmentCopier {
       listIndex = index;
       awaitsSnapshot = true;
       Map<Long, List<Segment>> kept = new HashMap<>(list);
-      for (StreamState own : ShardStreams.streams(applied.state())) {
-        kept.computeIfPresent(own.id(), (id, listed) -> own.withSourceOf(listed));
-      }
-      shard.files().keepOnly(kept);
+      kept.replaceAll(applied.state().segments()::withSourcesOf);
+      shard.files().keepOnly(kept, kept);
     }
   }
 
@@ -160,10 +157,10 @@ final class SegmentCopier {
       return Map.of();
     }
     keepOnly(applied, index, list);
-    for (StreamState stream : ShardStreams.streams(applied.state())) {
-      for (Segment own : stream.segments()) {
+    for (Map.Entry<Long, List<Segment>> stream : applied.state().segments().list().entrySet()) {
+      for (Segment own : stream.getValue()) {
         known.merge(
-            new Name(stream.id(), own.firstOffset()),
+            new Name(stream.getKey(), own.firstOffset()),
             own,
             (one, other) -> one.bytes() >= other.bytes() ? one : other);
       }
@@ -271,7 +268,8 @@ final class SegmentCopier {
       if (wanted != null && !shard.isClosed() && reported.add(name)) {
         LOG.error(
             "{} is not repaired, trying again: {}. If no replica has it, its readers wait until"
-                + " the stream is trimmed to offset {}",
+                + " the stream is trimmed to offset {} with --forever. If the trash has the file,"
+                + " drop its entry",
             shard.files().path(name.streamId(), name.segment()),
             e.getMessage(),
             wanted.nextOffset());

@@ -3,18 +3,15 @@ package io.quorate.raftqueue.cluster.stream;
 import io.quorate.link.v1.CopyRequest;
 import io.quorate.link.v1.SegmentList;
 import io.quorate.raftqueue.api.stream.Block;
-import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.raft.SnapshotPrelude;
 import io.quorate.raftqueue.shard.EventLoop;
 import io.quorate.raftqueue.shard.ReplicaStreams;
 import io.quorate.raftqueue.stream.Segment;
 import io.quorate.raftqueue.stream.Segments;
-import io.quorate.raftqueue.stream.StreamState;
 import io.quorate.raftqueue.stream.Surplus;
 import io.quorate.raftqueue.stream.disk.DiskSegments;
 import java.io.IOException;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +22,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -184,9 +180,8 @@ public final class ShardStreams implements ReplicaStreams, Segments {
   }
 
   private void count(Applied now) {
-    List<StreamState> streams = streams(now.state());
-    storedBytes = streams.stream().mapToLong(StreamState::bytes).sum();
-    storedSegments = streams.stream().mapToLong(stream -> stream.segments().size()).sum();
+    storedBytes = now.state().segments().bytes();
+    storedSegments = now.state().segments().listedSegments();
     copier.onApplied(now.index());
   }
 
@@ -240,26 +235,14 @@ public final class ShardStreams implements ReplicaStreams, Segments {
     return answer;
   }
 
-  static @Nullable StreamState stream(Applied applied, long streamId) {
-    QueueState queue = applied.state().queue(streamId);
-    return queue == null ? applied.state().trash().streams().get(streamId) : queue.stream();
-  }
-
+  /** Null unless the stream or the trash lists it. */
   static @Nullable Segment segment(Applied applied, long streamId, long firstOffset) {
-    StreamState stream = stream(applied, streamId);
-    Segment found = stream == null ? null : stream.segmentFrom(firstOffset);
-    return found != null && found.firstOffset() == firstOffset ? found : null;
-  }
-
-  static List<StreamState> streams(ShardState state) {
-    return Stream.concat(
-            state.index().streams().stream(), state.trash().streams().values().stream())
-        .toList();
+    return applied.state().segments().segment(streamId, firstOffset);
   }
 
   /** On the event loop. */
   public static SegmentList list(Applied now) {
-    return StreamMessages.encode(now.index(), streams(now.state()));
+    return StreamMessages.encode(now.index(), now.state().segments().list());
   }
 
   /** Deletes the segments that a later state no longer has. On the event loop. */
@@ -286,8 +269,8 @@ public final class ShardStreams implements ReplicaStreams, Segments {
   }
 
   @Override
-  public void shorten(long streamId, Segment whole, Segment rest) {
-    files.shorten(streamId, whole, rest);
+  public void copyRest(long streamId, Segment whole, Segment rest) {
+    files.copyRest(streamId, whole, rest);
     audit.verify(streamId, rest); // this replica may have lacked the whole
   }
 
@@ -325,7 +308,7 @@ public final class ShardStreams implements ReplicaStreams, Segments {
     } catch (IOException e) {
       LOG.debug("shard {}: the node stops: {}", number, e.toString());
     }
-    if (streams(state).stream().anyMatch(stream -> stream.bytes() > 0)) {
+    if (state.segments().listedSegments() > 0) {
       isUsed = true;
     }
     audit.request();

@@ -79,13 +79,14 @@ final class StreamMessages {
     return new StreamCursor(cursor.getOffset(), cursor.getTimeMs(), cursor.getHint());
   }
 
-  static SegmentList encode(long index, List<StreamState> streams) {
+  static SegmentList encode(long index, Map<Long, List<Segment>> streams) {
     SegmentList.Builder list = SegmentList.newBuilder().setIndex(index);
-    for (StreamState stream : streams) {
-      StreamRecord.Builder segments =
-          StreamRecord.newBuilder().addAllSegments(stream.toRecord().getSegmentsList());
-      list.putStreams(stream.id(), segments.build());
-    }
+    streams.forEach(
+        (id, segments) -> {
+          StreamRecord.Builder stream = StreamRecord.newBuilder();
+          segments.forEach(segment -> stream.addSegments(segment.toRecord()));
+          list.putStreams(id, stream.build());
+        });
     return list.build();
   }
 

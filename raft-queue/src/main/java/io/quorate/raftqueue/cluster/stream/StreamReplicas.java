@@ -215,7 +215,7 @@ public final class StreamReplicas implements AutoCloseable {
     return own == null ? noReplica(shard) : own.reads().read(query, () -> false);
   }
 
-  /** Reads the next blocks from this node's replica, also those of a stream in the trash. */
+  /** Reads the next blocks from this node's replica, also those that only the trash has. */
   public CompletableFuture<StreamRead> readOwn(int shard, long streamId, long offset) {
     return readAt(
         self(),
@@ -225,7 +225,7 @@ public final class StreamReplicas implements AutoCloseable {
             StreamCursor.atOffset(offset),
             Query.MAX_BYTES,
             StreamFilter.ALL,
-            BlocksQuery.Purpose.FETCH,
+            Purpose.COPY,
             0));
   }
 

@@ -148,10 +148,11 @@ final class Restorer implements AutoCloseable {
                 .read(0, maxMessages);
       } else {
         long offset = stream.firstOffset();
+        long before = stream.nextOffset();
         part =
             node.streams()
                 .readOwn(id.shard(), stream.id(), offset)
-                .thenApply(read -> SavedParts.ofBlocks(read.blocks(), offset));
+                .thenApply(read -> SavedParts.ofBlocks(read.blocks(), offset, before));
       }
       return Optional.of(new Reading(entry.summary(), part));
     }

@@ -171,6 +171,8 @@ final class Decisions {
             && (context.state().quarantines().has(Operations.streamId(operation))
                 || isOverQuota(frontend, operation))) {
           decided = refusal(operation);
+        } else if (operation.hasAppend()) {
+          recordLimits(operation.getAppend().getQueueId());
         }
       }
       case SET_PAUSED -> {
@@ -336,6 +338,13 @@ final class Decisions {
       queue.recorded().recordLabel();
     }
     return queue.place(enqueue, turn, cannotWait);
+  }
+
+  private void recordLimits(long streamId) {
+    QueueLeader stream = queues.find(streamId);
+    if (stream != null) {
+      stream.recorded().recordLimits(stream.settings());
+    }
   }
 
   private Need needOf(Operation operation) {

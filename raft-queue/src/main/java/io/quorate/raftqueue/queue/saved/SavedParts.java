@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.stream.Block;
+import io.quorate.raftqueue.api.stream.BlockBuilder;
 import io.quorate.raftqueue.api.stream.BlockEntries;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageStore;
@@ -105,12 +106,12 @@ public final class SavedParts {
     }
   }
 
-  /** The next records of a stream from an offset on, as far as they are of one kind. */
-  public static SavedPart ofBlocks(List<Block> blocks, long offset) {
+  /** The next records of a stream between two offsets, as far as they are of one kind. */
+  public static SavedPart ofBlocks(List<Block> blocks, long offset, long before) {
     SavedPart.Builder part = SavedPart.newBuilder().setFirstOffset(offset);
     long bytes = 0;
     for (Block block : blocks) {
-      if (block.nextOffset() <= offset) {
+      if (block.nextOffset() <= offset || block.firstOffset() >= before) {
         continue;
       }
       int count = part.getMessagesCount() + part.getBlocksCount();
@@ -120,17 +121,40 @@ public final class SavedParts {
         break;
       }
       if (block.hasMessages()) {
-        addMessages(block, part);
+        addMessages(block, before, part);
       } else {
-        part.addBlocks(block.bytes());
+        part.addBlocks(headOf(block, before).bytes());
       }
     }
     return part.build();
   }
 
-  private static void addMessages(Block block, SavedPart.Builder part) {
+  /**
+   * Leaves out the entries from an offset on, as far as a block keeps one entry for each filter
+   * value.
+   */
+  private static Block headOf(Block block, long before) {
+    if (block.nextOffset() <= before) {
+      return block;
+    }
+    List<Integer> hashes = block.header().filterHashes();
+    BlockEntries entry = new BlockEntries(block.data(), block.firstOffset());
+    int count = 0;
+    int end = 0;
+    long next = block.firstOffset();
+    while ((next < before || count < hashes.size()) && entry.next()) {
+      count++;
+      end = entry.end();
+      next = entry.offset() + entry.records();
+    }
+    return new BlockBuilder(Block.Kind.ENTRIES, block.firstOffset(), block.timeMs())
+        .add(block.data().substring(0, end), count, (int) (next - block.firstOffset()), hashes)
+        .build();
+  }
+
+  private static void addMessages(Block block, long before, SavedPart.Builder part) {
     BlockEntries records = new BlockEntries(block.data(), block.firstOffset());
-    while (part.getMessagesCount() < MAX_MESSAGES && records.next()) {
+    while (part.getMessagesCount() < MAX_MESSAGES && records.next() && records.offset() < before) {
       if (records.offset() >= part.getFirstOffset()) {
         part.addMessages(
             SavedMessage.newBuilder()

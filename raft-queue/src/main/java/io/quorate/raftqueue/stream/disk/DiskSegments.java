@@ -19,6 +19,7 @@ import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
@@ -255,20 +256,19 @@ public final class DiskSegments implements Segments {
   }
 
   @Override
-  public void shorten(long streamId, Segment whole, Segment rest) {
+  public void copyRest(long streamId, Segment whole, Segment rest) {
     shortening.incrementAndGet();
     store.submit(
         () -> {
-          copyRest(streamId, whole, rest);
+          writeRest(streamId, whole, rest);
           shortening.decrementAndGet();
         });
-    delete(streamId, whole.firstOffset());
   }
 
   /**
    * A rest that exists stays: a replay of the log brings back only a part of the whole, or none.
    */
-  private void copyRest(long streamId, Segment whole, Segment rest) throws IOException {
+  private void writeRest(long streamId, Segment whole, Segment rest) throws IOException {
     Path source = path(streamId, whole.firstOffset());
     Path target = path(streamId, rest.firstOffset());
     if (!Files.exists(source) || Files.exists(target)) {
@@ -337,16 +337,20 @@ public final class DiskSegments implements Segments {
    * Deletes all other files, before any later block is written. For the owner of the state.
    *
    * @param kept the segments of each stream
+   * @param shortenable those of them that a later entry may have shortened. The files can be ahead
+   *     of a list, and no replay could write the rest of a segment again
    * @return false if deletions are held, and it has done nothing
    */
-  public synchronized boolean keepOnly(Map<Long, List<Segment>> kept) {
+  public synchronized boolean keepOnly(
+      Map<Long, List<Segment>> kept, Map<Long, List<Segment>> shortenable) {
     if (holds == 0) {
-      store.submit(() -> discardOthers(kept));
+      store.submit(() -> discardOthers(kept, shortenable));
     }
     return holds == 0;
   }
 
-  private void discardOthers(Map<Long, List<Segment>> kept) throws IOException {
+  private void discardOthers(Map<Long, List<Segment>> kept, Map<Long, List<Segment>> shortenable)
+      throws IOException {
     Map<Path, Long> streams = new HashMap<>();
     kept.keySet().forEach(id -> streams.put(directoryOf(id), id));
     for (Path stream : DurableFiles.list(directory)) {
@@ -360,21 +364,26 @@ public final class DiskSegments implements Segments {
           segments.stream()
               .map(segment -> path(id, segment.firstOffset()))
               .collect(Collectors.toSet());
+      NavigableMap<Long, Long> ends = new TreeMap<>();
+      for (Segment segment : shortenable.getOrDefault(id, List.of())) {
+        ends.put(segment.firstOffset(), segment.nextOffset());
+      }
       for (Path file : DurableFiles.list(stream)) {
-        if (!files.contains(file) && !mayBeRest(file, segments)) {
+        if (!files.contains(file) && !beginsInside(file, ends)) {
           store.discard(file);
         }
       }
     }
   }
 
-  /** The files can be ahead of a list. No replay could write the rest of a segment again. */
-  private static boolean mayBeRest(Path file, List<Segment> segments) {
+  /**
+   * @param ends the next offsets of segments, by their first ones
+   */
+  private static boolean beginsInside(Path file, NavigableMap<Long, Long> ends) {
     String name = String.valueOf(file.getFileName());
     long offset = name.matches("\\d{1,18}") ? Long.parseLong(name) : -1;
-    return !segments.isEmpty()
-        && offset > segments.get(0).firstOffset()
-        && offset < segments.get(segments.size() - 1).nextOffset();
+    Map.Entry<Long, Long> before = ends.lowerEntry(offset);
+    return before != null && offset < before.getValue();
   }
 
   /** The replica is removed. */

@@ -23,7 +23,10 @@ class HaltedReadersTest {
   private final ReaderHalt halt =
       new ReaderHalt(
           new ClusterStreams(
-              Map.of(), (stream, cursor, options) -> new CompletableFuture<>(), readers::report),
+              Map.of(),
+              (stream, cursor, options) -> new CompletableFuture<>(),
+              readers::report,
+              (stream, user) -> null),
           new QueueDefinition(new QueueRef(1, 0), "/", "s", true, false, false, null, Map.of()),
           "a\nb");
 

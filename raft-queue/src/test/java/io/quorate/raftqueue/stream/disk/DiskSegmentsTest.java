@@ -192,12 +192,12 @@ class DiskSegmentsTest {
     Runnable release = files.holdDeletions();
     files.delete(1, 0);
     files.deleteStream(2);
-    assertThat(files.keepOnly(listed)).isFalse();
+    assertThat(files.keepOnly(listed, listed)).isFalse();
     files.flush();
     List.of(old, kept, unlisted, deleted, unknown).forEach(one -> assertThat(one.path()).exists());
 
     release.run();
-    assertThat(files.keepOnly(listed)).isTrue();
+    assertThat(files.keepOnly(listed, listed)).isTrue();
     files.force();
     store.close();
     try (var left = Files.walk(directory)) {

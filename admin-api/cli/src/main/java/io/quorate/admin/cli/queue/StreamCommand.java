@@ -2,10 +2,12 @@ package io.quorate.admin.cli.queue;
 
 import static io.quorate.admin.cli.text.Words.count;
 
+import io.quorate.admin.cli.backup.TrashText;
 import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.client.AdminException;
 import io.quorate.admin.cli.command.CommandGroup;
 import io.quorate.admin.cli.command.Deletion;
+import io.quorate.admin.cli.command.ForeverOption;
 import io.quorate.admin.cli.command.VhostOption;
 import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.cli.text.Words;
@@ -117,9 +119,14 @@ public final class StreamCommand extends CommandGroup {
               description = "The oldest message that stays.")
           String before,
       @Mixin VhostOption vhost,
+      @Mixin ForeverOption forever,
       @Mixin Deletion options) {
     TrimStreamRequest.Builder request =
-        TrimStreamRequest.newBuilder().setVhost(vhost.name).setStream(stream).setBefore(before);
+        TrimStreamRequest.newBuilder()
+            .setVhost(vhost.name)
+            .setStream(stream)
+            .setBefore(before)
+            .setForever(forever.isSet);
     root.delete(
         options,
         StreamServiceGrpc.getTrimStreamMethod(),
@@ -129,11 +136,13 @@ public final class StreamCommand extends CommandGroup {
           request.setBefore(Long.toString(plan.getFirstOffset()));
           return plan.getMessages() == 0
               ? null
-              : "remove %s of stream %s".formatted(count(plan.getMessages(), "message"), stream);
+              : "remove %s of stream %s".formatted(count(plan.getMessages(), "message"), stream)
+                  + forever.warning(plan.getUndo());
         },
         reply ->
             "stream %s is trimmed of %s, and begins at offset %d"
-                .formatted(stream, count(reply.getMessages(), "message"), reply.getFirstOffset()));
+                .formatted(stream, count(reply.getMessages(), "message"), reply.getFirstOffset()),
+        reply -> forever.advice(TrashText.undo(reply.getUndo())));
   }
 
   @Command(

@@ -46,8 +46,11 @@ public interface Streams {
   CompletableFuture<StreamRead> read(
       QueueRef stream, StreamCursor cursor, StreamRead.Options options);
 
-  /** Removes the records before an offset; all of them if it is beyond the end. */
-  CompletableFuture<Void> trim(QueueRef stream, long firstOffset);
+  /**
+   * Removes the records before an offset; all of them if it is beyond the end. Unless that is for
+   * ever, the trash keeps them as a purge by this user.
+   */
+  CompletableFuture<Void> trim(QueueRef stream, long firstOffset, String user, boolean isForever);
 
   // ---- consumers
 

@@ -69,6 +69,10 @@ public final class Retention {
         return;
       }
       cut = StreamCut.byLimits(stream, search, turn, now);
+      leader.recorded().recordLimits(limits);
+      if (leader.recorded().hasLimits()) { // else its own arguments have held for all its records
+        leader.recorded().recordLabel();
+      }
     }
     List<Segment> segments = stream.segments();
 
@@ -157,19 +161,8 @@ public final class Retention {
     return isProposed || search.isSearching();
   }
 
-  /** A segment goes when all its records are too old, or when the later ones fill the stream. */
   static long firstKept(StreamState stream, QueueSettings limits, long now) {
-    long first = stream.firstOffset();
-    long laterBytes = stream.bytes();
-    for (Segment segment : stream.segments()) {
-      laterBytes -= segment.bytes();
-      if (laterBytes < Math.max(1, limits.maxBytes())
-          && age(segment.lastTimeMs(), now) < limits.maxAgeMs()) {
-        break;
-      }
-      first = segment.nextOffset();
-    }
-    return first;
+    return stream.firstKept(limits.maxBytes(), limits.maxAgeMs(), now);
   }
 
   private static long age(long timeMs, long now) {
@@ -186,7 +179,8 @@ public final class Retention {
         Retain.newBuilder()
             .setFirstOffset(cut.firstOffset())
             .setSegmentBytes(segmentBytes)
-            .setClose(close);
+            .setClose(close)
+            .setIsByLimits(true);
     Segment rest = cut.rest();
     if (rest != null) {
       retain.setRest(rest.toRecord());

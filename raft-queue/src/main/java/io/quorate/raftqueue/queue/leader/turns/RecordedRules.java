@@ -63,6 +63,12 @@ public final class RecordedRules {
         .build();
   }
 
+  /** Whether the queue has had other limits than those of its own arguments. */
+  public boolean hasLimits() {
+    QueueState state = queue.state();
+    return limits != null || (state != null && state.limits().present() != null);
+  }
+
   /** An operation follows that can send a message to the trash. */
   @SuppressWarnings("ReferenceEquality") // as above
   public void recordLabel() {
