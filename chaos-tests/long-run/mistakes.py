@@ -17,7 +17,8 @@ def undo_purge(life: Life) -> None:
     purged = life.cluster.ask(quote("trash", "quorate queue purge invoices --yes") + IN_VHOST)["messages"]
     ready = life.cluster.count_ready("invoices")
     life.findings.expect(purged >= count > ready, f"a purge of at least {count} messages", f"{purged} purged and {ready} ready")
-    entries = [(entry["queue"], entry["user"], entry["messages"]) for entry in life.cluster.ask(quote("trash", "quorate trash list"))["entries"]]
+    listed = life.cluster.ask(quote("trash", "quorate trash list"))["entries"]
+    entries = [(entry["queue"], entry["user"], entry["messages"]) for entry in listed if entry["cause"] == "purged"]
     life.findings.expect(("invoices", OPERATOR, purged) in entries, f"an entry of {OPERATOR} with {purged} invoices in the trash", entries)
     life.cluster.run(quote("trash", "quorate trash show invoices") + IN_VHOST)
     life.cluster.run(quote("trash", "quorate trash restore invoices") + IN_VHOST)

@@ -174,7 +174,7 @@ public final class IncidentPlayer {
   private String restore(QueueBook queue) throws AdminException {
     TrashEntry entry =
         admin.listTrash().stream()
-            .filter(one -> one.getQueue().equals(queue.name()))
+            .filter(one -> one.getQueue().equals(queue.name()) && one.getMessages() > 0)
             .findFirst()
             .orElseThrow();
     return admin.restoreTrash(entry.getId());
@@ -315,12 +315,7 @@ public final class IncidentPlayer {
       throws IOException, TimeoutException, InterruptedException, AdminException {
     List<Integer> absent =
         incident.kind() == Kind.ABSENT_NODE ? List.of(incident.thirdNode()) : List.of();
-    // All space has to return after the drain, also that of a purge which the trash had room for.
-    for (TrashEntry entry : admin.listTrash()) {
-      if (entry.getRemaining() > 0) {
-        admin.dropTrash(entry.getId());
-      }
-    }
+    emptyTrash();
     absent.forEach(cluster::stop);
     try (BookedClient client = connect()) {
       client.publishBatch(name, queues);
@@ -329,7 +324,18 @@ public final class IncidentPlayer {
         drain(client, queue);
       }
     }
+    // The last batch can have pushed out messages that were older than their queue's limit.
+    emptyTrash();
     watchRecovery("the drain of " + name, absent, List.of());
+  }
+
+  /** All space has to return after the drain, also that which the trash had room for. */
+  private void emptyTrash() throws AdminException {
+    for (TrashEntry entry : admin.listTrash()) {
+      if (entry.getRemaining() > 0) {
+        admin.dropTrash(entry.getId());
+      }
+    }
   }
 
   private void drain(BookedClient client, QueueBook queue) throws IOException, AdminException {
