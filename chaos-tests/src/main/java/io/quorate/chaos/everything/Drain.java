@@ -3,10 +3,12 @@ package io.quorate.chaos.everything;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.everything.journal.Action;
 import io.quorate.chaos.everything.journal.Outcome;
+import io.quorate.chaos.everything.journal.Salvage;
 import io.quorate.chaos.everything.journal.Step;
 import io.quorate.chaos.everything.journal.Verb;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -14,8 +16,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Consumes all that is left of a scenario. The lengths that the broker reports only say where to
- * look and when to stop: they excuse no message.
+ * Consumes all that is left of a scenario, and then restores and consumes all that the trash has of
+ * it. The lengths and entries that the broker reports only say where to look and when to stop: they
+ * excuse no message.
  *
  * <p>Every change of a definition gives the judge a new excuse. So the policies stay until messages
  * are stuck.
@@ -39,9 +42,17 @@ final class Drain {
   private final List<Action> queues;
   private final long began = System.nanoTime();
   private final Map<String, Long> left = new TreeMap<>();
+  private final Set<TrashedEntry> yielded = new HashSet<>();
+
+  /** The entries that had messages at the last look. */
+  private List<TrashedEntry> trash = List.of();
+
+  private Set<String> existing = Set.of();
   private long lastProgress = began;
   private int node;
   private boolean isCleared;
+  private boolean isQuotaLifted;
+  private Duration briefLimit = BRIEF_LIMIT;
 
   Drain(Scenario scenario, Performer performer) {
     this.scenario = scenario;
@@ -60,8 +71,8 @@ final class Drain {
       return false;
     }
     resume();
-    while (!hasPassed(began, BRIEF_LIMIT)) {
-      if (takeRound() && left.isEmpty()) {
+    while (!hasPassed(began, briefLimit)) {
+      if (takeRound() && left.isEmpty() && salvageRound()) {
         return conclude();
       }
     }
@@ -75,7 +86,11 @@ final class Drain {
     resume();
     while (!hasPassed(began, LIMIT)) {
       boolean isLast = hasPassed(lastProgress, PATIENCE);
-      if (takeRound() && (left.isEmpty() || isLast)) {
+      if (takeRound()
+          && (left.isEmpty() || isLast)
+          && (salvageRound() || hasPassed(lastProgress, Performer.ANSWER_LIMIT))) {
+        trash.forEach(
+            entry -> performer.note(entry.salvage().as(Verb.STRANDED).with("note", entry.note())));
         left.forEach(
             (queue, length) -> performer.note(Action.of(Verb.STRANDED, queue, "messages", length)));
         if (conclude() || isLast) {
@@ -113,30 +128,83 @@ final class Drain {
     return unfinished;
   }
 
+  /** Begins to restore each entry that has messages. Returns whether there is none. */
+  private boolean salvageRound() {
+    List<TrashedEntry> listed = scenario.hasTrash() ? performer.listTrash(node) : List.of();
+    if (listed == null) {
+      awaitAnswer();
+      return false;
+    }
+    for (TrashedEntry entry : listed) {
+      if (entry.hasYielded() && yielded.add(entry)) {
+        performer.note(
+            Action.of(Verb.YIELDED, Salvage.originOf(entry.queue()), "note", entry.note()));
+      }
+    }
+    List<TrashedEntry> filled = listed.stream().filter(entry -> entry.remaining() > 0).toList();
+    // A restore may have ended since the lengths were read, so each change takes one more round.
+    boolean hasChanged = !filled.equals(trash);
+    trash = filled;
+    if (hasChanged) {
+      lastProgress = System.nanoTime();
+    }
+    if (trash.isEmpty()) {
+      return !hasChanged;
+    }
+    briefLimit = BRIEF_LIMIT.multipliedBy(2);
+    liftQuota();
+    trash.stream()
+        .filter(entry -> !entry.isBeingSalvaged())
+        .forEach(entry -> perform(entry.salvage()));
+    Await.pause(ROUND_PAUSE);
+    return false;
+  }
+
+  private void liftQuota() {
+    if (!isQuotaLifted && scenario.all(Verb.QUOTA).findAny().isPresent()) {
+      isQuotaLifted = perform(Action.of(Verb.QUOTA, "", "value", Integer.MAX_VALUE)).isOk();
+    }
+  }
+
+  private void awaitAnswer() {
+    node++;
+    lastProgress = System.nanoTime();
+    Await.pause(ROUND_PAUSE);
+  }
+
+  /** The queues or the streams of the scenario, with their salvage queues that exist. */
+  private List<String> namesOf(boolean isStream) {
+    List<String> streams =
+        queues.stream().filter(Action::declaresStream).map(Action::target).toList();
+    return Stream.concat(
+            queues.stream().map(Action::target), existing.stream().filter(Salvage::isQueue))
+        .filter(name -> streams.contains(Salvage.originOf(name)) == isStream)
+        .toList();
+  }
+
   /** Takes from each queue that has messages. Returns whether all answered, and none delivered. */
   private boolean takeRound() {
     Map<String, Long> lengths = performer.lengths(node);
     if (lengths == null || lengths.containsValue(-1L)) {
-      node++;
-      lastProgress = System.nanoTime();
-      Await.pause(ROUND_PAUSE);
+      awaitAnswer();
       return false;
     }
+    existing = lengths.keySet();
     long before = lastProgress;
     left.clear();
     // A deleted queue lives on under another name while it has dead letters.
     left.putAll(lengths);
     left.entrySet()
-        .removeIf(queue -> queue.getValue() == 0 || !queue.getKey().startsWith("amq.deleted-"));
-    for (Action queue : queues) {
-      long length = lengths.getOrDefault(queue.target(), 0L);
-      if (length > 0 && !queue.declaresStream()) {
-        left.put(queue.target(), length);
+        .removeIf(queue -> queue.getValue() == 0 || !queue.getKey().startsWith(Action.REMNANT));
+    for (String queue : namesOf(false)) {
+      long length = lengths.getOrDefault(queue, 0L);
+      if (length > 0) {
+        left.put(queue, length);
         Step step =
             perform(
                 Action.of(
                     Verb.TAKE,
-                    queue.target(),
+                    queue,
                     "answer",
                     "ack",
                     "count",
@@ -155,14 +223,14 @@ final class Drain {
     if (!left.isEmpty() && lastProgress == before) {
       Await.pause(ROUND_PAUSE);
       if (hasPassed(lastProgress, STUCK)) {
-        clearTheWay(lengths.keySet());
+        clearTheWay();
       }
     }
     return lastProgress == before;
   }
 
   /** Gives each dead letter a queue that takes it, and takes messages back from bridges. */
-  private void clearTheWay(Set<String> existing) {
+  private void clearTheWay() {
     scenario
         .all(Verb.DECLARE)
         .filter(queue -> !existing.contains(queue.target()))
@@ -191,23 +259,18 @@ final class Drain {
                             policy.target(),
                             "pattern",
                             policy.text("pattern"))),
-            scenario.all(Verb.SHOVEL).map(shovel -> Action.of(Verb.DELETE_SHOVEL, shovel.target())),
-            scenario
-                .all(Verb.QUOTA)
-                .map(quota -> Action.of(Verb.QUOTA, "", "value", Integer.MAX_VALUE)))
+            scenario.all(Verb.SHOVEL).map(shovel -> Action.of(Verb.DELETE_SHOVEL, shovel.target())))
         .flatMap(some -> some)
         .distinct()
         .forEach(this::perform);
+    liftQuota();
     isCleared = true;
     lastProgress = System.nanoTime();
   }
 
   private boolean conclude() {
-    if (queues.stream()
-        .filter(Action::declaresStream)
-        .allMatch(
-            stream ->
-                perform(Action.of(Verb.READ, stream.target())).outcome() != Outcome.UNKNOWN)) {
+    if (namesOf(true).stream()
+        .allMatch(stream -> perform(Action.of(Verb.READ, stream)).outcome() != Outcome.UNKNOWN)) {
       performer.note(Action.of(Verb.DRAINED, ""));
     }
     return performer.isSettled();

@@ -48,6 +48,7 @@ enum Feature {
   SHOVELS(20),
   RIGHTS(10),
   QUOTA(8),
+  MISTAKES(20),
 
   // only in themes
   FULL_SINK(0),

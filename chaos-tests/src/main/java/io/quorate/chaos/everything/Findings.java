@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** What the judge says of all scenarios of a run. */
@@ -22,6 +23,19 @@ public final class Findings {
   /** The file in a run's folder that has the story of each breach. */
   public static final String STORIES = "stories.txt";
 
+  /** A run proves little unless its drains have restored entries with each of these causes. */
+  private static final List<String> CAUSES =
+      List.of(
+          "purged",
+          "messages_deleted",
+          "delivery_limit",
+          "dead_letter_unroutable",
+          "dead_letter_refused",
+          "dead_letter_cycle",
+          "new_limit",
+          "unroutable");
+
+  private final Map<String, Integer> salvagedEntries = new TreeMap<>();
   private final List<String> headlines = new ArrayList<>();
   private final List<String> stories = new ArrayList<>();
   private final List<String> doubts = new ArrayList<>();
@@ -30,6 +44,7 @@ public final class Findings {
   private long guarded;
   private long restored;
   private long returned;
+  private long salvaged;
   private boolean hasRestores;
   private int tales;
   private int wholeTales;
@@ -42,6 +57,10 @@ public final class Findings {
     confirmed += original.confirmed();
     guarded += original.guarded();
     returned += original.returnedFromTrash();
+    salvaged += original.salvaged();
+    steps.stream()
+        .filter(step -> step.verb() == Verb.SALVAGE && step.isOk() && step.backup().isEmpty())
+        .forEach(step -> salvagedEntries.merge(step.action().text("cause"), 1, Integer::sum));
     hasRestores = steps.stream().anyMatch(step -> step.verb() == Verb.RESTORE);
     // A backup cannot have what the cluster had lost before.
     if (add("scenario " + seed, original)) {
@@ -73,6 +92,11 @@ public final class Findings {
     if (findings.hasRestores && findings.returned == 0) {
       findings.doubts.add("no message was seen to return from the trash");
     }
+    List<String> unseen =
+        CAUSES.stream().filter(cause -> !findings.salvagedEntries.containsKey(cause)).toList();
+    if (findings.hasRestores && !unseen.isEmpty()) {
+      findings.doubts.add("no drain has found an entry of the trash with the causes " + unseen);
+    }
     for (Tale tale : Tales.read(folder)) {
       findings.add(tale, new TaleCheck(tale, journal.getOrDefault(tale.scenario(), List.of())));
     }
@@ -92,6 +116,9 @@ public final class Findings {
     guarded += more.guarded;
     restored += more.restored;
     returned += more.returned;
+    salvaged += more.salvaged;
+    more.salvagedEntries.forEach(
+        (cause, count) -> salvagedEntries.merge(cause, count, Integer::sum));
     hasRestores |= more.hasRestores;
   }
 
@@ -140,6 +167,11 @@ public final class Findings {
     stories.stream().min(Comparator.comparingInt(String::length)).ifPresent(lines::add);
     lines.addAll(headlines);
     lines.addAll(doubts);
+    if (!salvagedEntries.isEmpty()) {
+      lines.add(
+          "the drains have restored %d messages from these entries of the trash: %s"
+              .formatted(salvaged, salvagedEntries));
+    }
     lines.add(
         "%d scenarios, %d confirmed messages, of which no rule could have excused about %d; %d judged again after a restore; %d seen to return from the trash; %d compared with their records, of which %d had to be whole"
             .formatted(scenarios, confirmed, guarded, restored, returned, tales, wholeTales));

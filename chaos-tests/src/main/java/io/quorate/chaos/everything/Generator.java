@@ -33,6 +33,7 @@ final class Generator {
   private static final int NODES = 3;
   private static final int MAX_MESSAGES = 6_000;
 
+  private final long seed;
   private final Dice dice;
   private final Set<Feature> features;
   private final SettingsGenerator settings;
@@ -53,6 +54,7 @@ final class Generator {
   private String focus = FIRST;
 
   private Generator(long seed, Function<Dice, Set<Feature>> choice) {
+    this.seed = seed;
     dice = new Dice(seed);
     features = choice.apply(dice);
     batch = dice.isWithin(8) ? 1_500 : dice.number(6, 20, 60);
@@ -65,7 +67,15 @@ final class Generator {
   }
 
   static Scenario draw(long seed, boolean hasTrash) {
-    return draw(seed, hasTrash && seed % 10 == 9 ? Feature::drawWithRestores : Feature::draw);
+    if (hasTrash) {
+      return draw(seed, seed % 10 == 9 ? Feature::drawWithRestores : Feature::draw);
+    }
+    Scenario drawn = draw(seed, Feature::draw);
+    List<Action> setup =
+        drawn.setup().stream()
+            .map(step -> step.verb() == Verb.ADD_VHOST ? step.with("trashless", true) : step)
+            .toList();
+    return new Scenario(seed, setup, drawn.actions());
   }
 
   static Scenario draw(long seed, Function<Dice, Set<Feature>> features) {
@@ -233,6 +243,9 @@ final class Generator {
           "background",
           true);
     }
+    if (has(Feature.MISTAKES)) {
+      makeMistake();
+    }
     for (int left = dice.number(6, 12, 24); left > 0; left--) {
       if (dice.isWithin(20)) {
         focus = dice.oneOf(queues);
@@ -269,6 +282,7 @@ final class Generator {
       case MESSAGE_MOVES -> List.of(this::moveMessages);
       case SHARD_MOVES -> List.of(() -> add(Verb.MOVE_TO_SHARD, focus, "shard", dice.below(NODES)));
       case SHOVELS -> List.of(this::changeShovel, this::changeShovel);
+      case MISTAKES -> List.of(this::makeMistake, this::makeMistake);
       case RIGHTS -> List.of(this::publishWithoutRight);
       case QUOTA ->
           List.of(
@@ -290,13 +304,13 @@ final class Generator {
           Verb.SET_POLICY,
           SINK,
           "pattern",
-          SINK,
+          "^" + SINK + "$",
           "priority",
           1,
           "definition",
           Action.tableOf("max-length", 0, "overflow", "reject-publish"));
     } else {
-      add(Verb.DELETE_POLICY, SINK, "pattern", SINK);
+      add(Verb.DELETE_POLICY, SINK, "pattern", "^" + SINK + "$");
     }
   }
 
@@ -481,7 +495,8 @@ final class Generator {
   private void remove() {
     switch (dice.below(10)) {
       case 0 -> {
-        add(Verb.DELETE_VHOST, "");
+        // The trash keeps only the latest deletions of a user who deletes virtual hosts all day.
+        add(Verb.DELETE_VHOST, "", "user", Scenario.vhostOf(seed));
         actions.addAll(setup);
       }
       case 1, 2, 3 -> {
@@ -513,6 +528,15 @@ final class Generator {
     add(Verb.RESTORE, focus, "to", to);
     add(Verb.PEEK, to);
     declareAgain(focus);
+  }
+
+  /** Each mistake has a queue of its own, so that no other setting excuses its losses. */
+  private void makeMistake() {
+    Mistake mistake = dice.oneOf(List.of(Mistake.values()));
+    String queue = mistake.label() + "-" + actions.size();
+    mistake.prepare(queue, dice).forEach(this::add);
+    publish("", queue);
+    mistake.commit(queue, dice).forEach(this::add);
   }
 
   private void repair() {

@@ -8,6 +8,7 @@ import com.google.gson.JsonPrimitive;
 import io.quorate.chaos.cluster.AdminApi;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.everything.journal.Action;
+import io.quorate.chaos.everything.journal.Salvage;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
@@ -35,17 +36,18 @@ record Operator(String vhost) {
           .connectTimeout(Duration.ofSeconds(3))
           .build();
   private static final Gson GSON = new Gson();
-  private static final String LOGIN =
-      "Basic " + Base64.getEncoder().encodeToString("guest:guest".getBytes(StandardCharsets.UTF_8));
+  private static final String GUEST = "guest";
   private static final int PAGE = 500;
   private static final String TRASH = "quorate/v1/trash";
   private static final Duration RESTORE_PAUSE = Duration.ofMillis(250);
 
   void addPublisher(Endpoint node) throws IOException, InterruptedException {
-    call(
-        node,
-        "PUT users/" + Application.PUBLISHER,
-        Map.of("password", Application.PUBLISHER, "tags", ""));
+    addUser(node, Application.PUBLISHER, "");
+  }
+
+  private void addUser(Endpoint node, String user, String tags)
+      throws IOException, InterruptedException {
+    call(node, "PUT users/" + user, Map.of("password", user, "tags", tags));
   }
 
   void perform(Attempt attempt) throws IOException, InterruptedException, AdminApi.AdminException {
@@ -56,11 +58,14 @@ record Operator(String vhost) {
     String policy =
         (action.target().startsWith(Action.OPERATOR) ? "operator-policies/" : "policies/") + name;
     switch (action.verb()) {
-      case ADD_VHOST -> {
-        call(node, "PUT vhosts/" + vhost, Map.of());
-        permit(node, "guest", ".*");
+      case ADD_VHOST -> addVhost(node);
+      case DELETE_VHOST -> {
+        String user = action.has("user") ? action.text("user") : GUEST;
+        if (!user.equals(GUEST)) {
+          addUser(node, user, "administrator");
+        }
+        callAs(user, node, "DELETE vhosts/" + vhost, Map.of());
       }
-      case DELETE_VHOST -> call(node, "DELETE vhosts/" + vhost, Map.of());
       case PERMIT -> permit(node, Application.PUBLISHER, action.text("write"));
       case QUOTA -> call(node, "PUT vhost-limits/" + vhost + "/max-bytes", action.details());
       case SET_POLICY -> {
@@ -93,10 +98,11 @@ record Operator(String vhost) {
       }
       case RESTORE -> restore(attempt);
       case DROP_TRASH -> {
-        for (JsonElement entry : listTrash(attempt)) {
-          call(node, "DELETE " + TRASH + "/" + textIn(entry, "id"), Map.of());
+        for (TrashedEntry entry : listRemovals(attempt)) {
+          call(node, "DELETE " + TRASH + "/" + entry.id(), Map.of());
         }
       }
+      case SALVAGE -> salvage(action, node);
       case PAUSE -> call(node, "PUT queues/" + name + "/pause", Map.of());
       case RESUME -> call(node, "PUT queues/" + name + "/resume", Map.of());
       case CANCEL_DELAYED -> call(node, "POST " + queue + "/cancel-delayed", action.details());
@@ -121,6 +127,11 @@ record Operator(String vhost) {
     }
   }
 
+  private void addVhost(Endpoint node) throws IOException, InterruptedException {
+    call(node, "PUT vhosts/" + vhost, Map.of());
+    permit(node, GUEST, ".*");
+  }
+
   private void permit(Endpoint node, String user, String write)
       throws IOException, InterruptedException {
     call(
@@ -130,16 +141,25 @@ record Operator(String vhost) {
   }
 
   private Map<String, Object> shovel(Action action) {
+    String destination =
+        action.text("to").startsWith(Action.EXCHANGE) ? "dest-exchange" : "dest-queue";
     Map<String, Object> keys =
         new TreeMap<>(
             Map.of(
-                "src-uri", "amqp:///" + vhost,
-                "dest-uri", "amqp:///" + vhost,
-                "src-queue", action.target(),
-                "dest-queue", action.text("to"),
-                "src-prefetch-count", action.number("prefetch"),
-                "src-delete-after", action.text("end"),
-                "reconnect-delay", 1));
+                "src-uri",
+                "amqp:///" + vhost,
+                "dest-uri",
+                "amqp:///" + vhost,
+                "src-queue",
+                action.target(),
+                destination,
+                action.text("to"),
+                "src-prefetch-count",
+                action.number("prefetch"),
+                "src-delete-after",
+                action.text("end"),
+                "reconnect-delay",
+                1));
     // RabbitMQ 3 lacks these keys, and its shovel declares only a queue that is missing.
     if (!action.text("isOfRelease3").equals("true")) {
       keys.put("src-predeclared", true);
@@ -168,23 +188,48 @@ record Operator(String vhost) {
     call(attempt.node, "POST " + queue + "/messages/" + command, body);
   }
 
-  /** Returns the entries of the action's queue, the oldest first. */
-  private List<JsonElement> listTrash(Attempt attempt) throws IOException, InterruptedException {
-    String request = "GET %s?vhost=%s&queue=%s".formatted(TRASH, vhost, attempt.action.target());
-    JsonObject trash = call(attempt.node, request, Map.of()).getAsJsonObject();
+  /** The entries that began with messages, the oldest first. */
+  List<TrashedEntry> listTrash(Endpoint node) throws IOException, InterruptedException {
+    JsonObject trash = call(node, "GET " + TRASH + "?vhost=" + vhost, Map.of()).getAsJsonObject();
     if (!trash.getAsJsonArray("silent_shards").isEmpty()) {
       throw new IOException(
           "the shards " + trash.get("silent_shards") + " do not list their trash");
     }
-    List<JsonElement> entries = new ArrayList<>(trash.getAsJsonArray("entries").asList());
+    List<TrashedEntry> entries = new ArrayList<>();
+    for (JsonElement entry : trash.getAsJsonArray("entries")) {
+      if (numberIn(entry.getAsJsonObject(), "messages") > 0) {
+        entries.add(entryOf(entry));
+      }
+    }
     Collections.reverse(entries);
     return entries;
   }
 
+  private static TrashedEntry entryOf(JsonElement entry) {
+    return new TrashedEntry(
+        textIn(entry, "id"),
+        textIn(entry, "queue"),
+        textIn(entry, "type"),
+        textIn(entry, "cause"),
+        textIn(entry, "state"),
+        textIn(entry, "target"),
+        textIn(entry, "note"),
+        numberIn(entry.getAsJsonObject(), "remaining"),
+        entry.getAsJsonObject().get("vhost_deleted").getAsBoolean());
+  }
+
+  private List<TrashedEntry> listRemovals(Attempt attempt)
+      throws IOException, InterruptedException {
+    return listTrash(attempt.node).stream()
+        .filter(entry -> entry.queue().equals(attempt.action.target()))
+        .filter(TrashedEntry::isOfPurgeOrDeletion)
+        .toList();
+  }
+
   private void restore(Attempt attempt) throws IOException, InterruptedException {
-    for (JsonElement entry : listTrash(attempt)) {
-      if (textIn(entry, "state").equals("yielded")) {
-        throw new Attempt.RefusedException(textIn(entry, "note"));
+    for (TrashedEntry entry : listRemovals(attempt)) {
+      if (entry.hasYielded()) {
+        throw new Attempt.RefusedException(entry.note());
       }
       try {
         restoreEntry(attempt, entry);
@@ -196,18 +241,37 @@ record Operator(String vhost) {
   }
 
   /** It asks for the progress by repeating the request, which must do no harm. */
-  private void restoreEntry(Attempt attempt, JsonElement listed)
+  private void restoreEntry(Attempt attempt, TrashedEntry listed)
       throws IOException, InterruptedException {
     long deadline = System.nanoTime() + Performer.ANSWER_LIMIT.toNanos();
-    String request = "POST %s/%s/restore".formatted(TRASH, textIn(listed, "id"));
-    JsonElement entry = listed;
-    while (!textIn(entry, "state").equals("restored")) {
+    TrashedEntry entry = listed;
+    while (!entry.state().equals("restored")) {
       if (System.nanoTime() > deadline) {
         throw new IOException("expected the end of the restore, got " + entry);
       }
       Await.pause(RESTORE_PAUSE);
-      entry = call(attempt.node, request, attempt.action.details()).getAsJsonObject().get("entry");
+      entry = beginRestore(attempt.node, listed.id(), attempt.action.text("to"));
     }
+  }
+
+  private TrashedEntry beginRestore(Endpoint node, String id, String to)
+      throws IOException, InterruptedException {
+    String request = "POST %s/%s/restore".formatted(TRASH, id);
+    return entryOf(call(node, request, Map.of("to", to)).getAsJsonObject().get("entry"));
+  }
+
+  /** A restore would declare its target with the limits of the old queue. */
+  private void salvage(Action action, Endpoint node) throws IOException, InterruptedException {
+    if (action.has("ofDeletedVhost")) {
+      addVhost(node);
+    }
+    String to = Salvage.queueFor(action.target());
+    String type = action.text("type").equals("stream") ? "stream" : "classic";
+    call(
+        node,
+        "PUT queues/" + vhost + "/" + to,
+        Map.of("durable", true, "arguments", Map.of("x-queue-type", type)));
+    beginRestore(node, action.text("entry"), to);
   }
 
   private void read(Attempt attempt, String queue, String first)
@@ -308,11 +372,18 @@ record Operator(String vhost) {
   /** Sends a request, given as a method and a path below {@code /api/}. */
   private JsonElement call(Endpoint node, String request, Map<String, Object> body)
       throws IOException, InterruptedException {
+    return callAs(GUEST, node, request, body);
+  }
+
+  /** The password of each user is the user's name. */
+  private JsonElement callAs(String user, Endpoint node, String request, Map<String, Object> body)
+      throws IOException, InterruptedException {
+    byte[] login = (user + ":" + user).getBytes(StandardCharsets.UTF_8);
     String[] parts = request.split(" ", 2);
     HttpResponse<String> response =
         HTTP.send(
             HttpRequest.newBuilder(URI.create(node.api() + "/api/" + parts[1]))
-                .header("Authorization", LOGIN)
+                .header("Authorization", "Basic " + Base64.getEncoder().encodeToString(login))
                 .header("Content-Type", "application/json")
                 .timeout(Performer.ANSWER_LIMIT)
                 .method(

@@ -209,6 +209,18 @@ final class Performer implements AutoCloseable {
     }
   }
 
+  /** As {@link Operator#listTrash}; null without an answer. */
+  @Nullable List<TrashedEntry> listTrash(int index) {
+    try {
+      return operator.listTrash(node(index));
+    } catch (IOException e) {
+      return null;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted", e);
+    }
+  }
+
   /** Whether the scenario is complete and has no breach, as far as the journal goes. */
   boolean isSettled() {
     Judge judge = new Judge(journal.stepsOf(scenario.seed()), backup);

@@ -65,14 +65,13 @@ final class RabbitMqScenarios {
 
   static Scenario draw(long seed, RabbitMqSource source) {
     Scenario drawn = Generator.draw(seed, RabbitMqScenarios::features);
-    int bytes = drawn.all(Verb.PUBLISH).findFirst().orElseThrow().number("bytes");
     List<Action> setup = new ArrayList<>();
     List<Action> actions = new ArrayList<>();
-    drawn.setup().forEach(action -> setup.add(adapt(action, bytes, source)));
+    drawn.setup().forEach(action -> setup.add(adapt(action, source)));
     for (Action action : drawn.actions()) {
       switch (action.verb()) {
         // A migration reads these when it starts.
-        case SET_POLICY, DELETE_POLICY -> setup.add(adapt(action, bytes, source));
+        case SET_POLICY, DELETE_POLICY -> setup.add(adapt(action, source));
         case SHOVEL -> {
           if (setup.stream().noneMatch(other -> other.verb() == Verb.SHOVEL)) {
             setup.add(action.with("end", "never", "isOfRelease3", source.isRelease3()));
@@ -85,7 +84,7 @@ final class RabbitMqScenarios {
             REPAIR_DELETE,
             DELETE_SHOVEL,
             RESTART_SHOVEL -> {}
-        default -> actions.add(adapt(action, bytes, source));
+        default -> actions.add(adapt(action, source));
       }
     }
     return new Scenario(seed, setup, actions);
@@ -106,7 +105,7 @@ final class RabbitMqScenarios {
     return drawn;
   }
 
-  private static Action adapt(Action action, int bytes, RabbitMqSource source) {
+  private static Action adapt(Action action, RabbitMqSource source) {
     return switch (action.verb()) {
       case ADD_VHOST -> action.with("rabbitmq", true);
       case SET_POLICY -> {
@@ -114,7 +113,7 @@ final class RabbitMqScenarios {
         String ownKeys = source == RabbitMqSource.RELEASE_3_10 ? "" : CLASSIC_KEYS + QUORUM_KEYS;
         // The judge cannot know how RabbitMQ breaks a tie, so ties have a check of their own.
         boolean canTie = action.text("pattern").equals("^q") && action.number("priority") == 1;
-        Map<String, Object> keys = settings(action.table("definition"), ownKeys, bytes);
+        Map<String, Object> keys = settings(action.table("definition"), ownKeys);
         if (source == RabbitMqSource.RELEASE_3_10 && action.target().startsWith(Action.OPERATOR)) {
           keys.keySet().removeIf(key -> !key.matches(OPERATOR_KEYS_OF_3_10));
         }
@@ -131,7 +130,7 @@ final class RabbitMqScenarios {
                 Verb.DECLARE,
                 action.node(),
                 action.target(),
-                SettingsGenerator.asArguments(settings(action.details(), ownKeys, bytes)));
+                SettingsGenerator.asArguments(settings(action.details(), ownKeys)));
         yield action.target().equals(Generator.DELAY)
             ? queue.with("x-message-ttl", DELAY_MS, "x-expires", DELAY_QUEUE_EXPIRES_MS)
             : queue;
@@ -140,15 +139,11 @@ final class RabbitMqScenarios {
     };
   }
 
-  private static Map<String, Object> settings(
-      Map<String, Object> drawn, String ownKeys, int bytes) {
+  private static Map<String, Object> settings(Map<String, Object> drawn, String ownKeys) {
     Map<String, Object> kept = new TreeMap<>();
     drawn.forEach((key, value) -> kept.put(key.replaceFirst("^x-", ""), value));
     kept.keySet().removeIf(key -> !key.matches(COMMON_KEYS + ownKeys));
     kept.computeIfPresent("expires", (key, ms) -> (int) ms * EXPIRY_FACTOR);
-    kept.computeIfPresent(
-        "max-length-bytes",
-        (key, limit) -> (int) limit / (bytes + SettingsGenerator.PROPERTY_BYTES) * bytes);
     if (!ownKeys.equals(CLASSIC_KEYS)) {
       kept.replace("overflow", "reject-publish-dlx", "reject-publish");
     }

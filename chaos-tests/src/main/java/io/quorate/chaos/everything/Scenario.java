@@ -13,8 +13,16 @@ import java.util.stream.Stream;
  *     which can have {@code repeats}
  */
 record Scenario(long seed, List<Action> setup, List<Action> actions) {
-  String vhost() {
+  static String vhostOf(long seed) {
     return "scenario-" + seed;
+  }
+
+  String vhost() {
+    return vhostOf(seed);
+  }
+
+  boolean hasTrash() {
+    return setup.stream().noneMatch(Action::addsVhostWithoutTrash);
   }
 
   Stream<Action> all(Verb... verbs) {

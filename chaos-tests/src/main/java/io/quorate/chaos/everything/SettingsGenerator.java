@@ -9,13 +9,13 @@ import java.util.regex.Pattern;
 
 /** Draws the arguments of queues and the keys of policies, for the features of one scenario. */
 final class SettingsGenerator {
-  /** What a limit of bytes allows for the properties of each message. */
-  static final int PROPERTY_BYTES = 100;
+  /** What the size limit of a stream allows for the properties of each message. */
+  private static final int PROPERTY_BYTES = 100;
 
   private static final Pattern OF_OPERATORS =
       Pattern.compile(
           "message-ttl|expires|max-length.*|overflow|delivery-limit|consumer-timeout|delayed-retry-.*|max-delivery-rate|cache-.*");
-  private static final int HOUR_MS = 3_600_000;
+  static final int HOUR_MS = 3_600_000;
 
   private final Dice dice;
   private final Set<Feature> features;
@@ -62,7 +62,7 @@ final class SettingsGenerator {
       case TIME_TO_LIVE -> Map.of("message-ttl", timeToLive());
       case EXPIRY -> Map.of("expires", dice.number(1_500, 3_000, HOUR_MS));
       case LENGTH -> Map.of("max-length", length());
-      case BYTES -> Map.of("max-length-bytes", length() * (bytes + PROPERTY_BYTES));
+      case BYTES -> Map.of("max-length-bytes", length() * bytes);
       case REFUSAL ->
           Map.of(
               "overflow",

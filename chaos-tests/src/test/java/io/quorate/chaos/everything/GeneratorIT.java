@@ -118,6 +118,19 @@ class GeneratorIT {
   }
 
   @Test
+  void aShortRunMakesEachMistake() {
+    Map<String, Long> counts =
+        SCENARIOS.stream()
+            .limit(300)
+            .flatMap(scenario -> scenario.all(Verb.DECLARE))
+            .map(queue -> queue.target().replaceFirst("-\\d+$", ""))
+            .collect(Collectors.groupingBy(name -> name, Collectors.counting()));
+
+    assertThat(Mistake.values())
+        .allSatisfy(mistake -> assertThat(counts.get(mistake.label())).isGreaterThan(5));
+  }
+
+  @Test
   void clientsOfAMigrationMoveInEveryOrderAndEndOnQuorate() {
     Set<List<Boolean>> places = new HashSet<>();
     for (long seed = 0; seed < 200; seed++) {

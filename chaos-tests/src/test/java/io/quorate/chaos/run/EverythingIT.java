@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class EverythingIT {
 
   @Test
-  void onlyTheUsersPresentRulesRemoveAMessage() throws IOException {
+  void eachMessageArrivesEndsByAnExplicitRuleOrCanBeRestored() throws IOException {
     EverythingRun run =
         new EverythingRun(
             EverythingRun.USUAL_FAULTS,

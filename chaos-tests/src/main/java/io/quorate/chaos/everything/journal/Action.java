@@ -17,6 +17,9 @@ public record Action(Verb verb, int node, String target, Map<String, Object> det
   /** What the names of operator policies begin with. */
   public static final String OPERATOR = "operator-";
 
+  /** What the name of a deleted queue begins with, while it still has dead letters. */
+  public static final String REMNANT = "amq.deleted-";
+
   /** An action for the first node; the details are names and values in turn. */
   public static Action of(Verb verb, String target, Object... details) {
     return new Action(verb, 0, target, tableOf(details));
@@ -68,6 +71,11 @@ public record Action(Verb verb, int node, String target, Map<String, Object> det
 
   public boolean declaresStream() {
     return text("x-queue-type").equals("stream");
+  }
+
+  /** Whether it adds a virtual host whose broker can only destroy what it removes. */
+  public boolean addsVhostWithoutTrash() {
+    return verb == Verb.ADD_VHOST && (has("rabbitmq") || has("trashless"));
   }
 
   @Override

@@ -2,8 +2,12 @@ package io.quorate.chaos.everything.journal;
 
 /** What an {@link Action} does. Its target is a queue, unless the verb says otherwise. */
 public enum Verb {
-  /** With {@code rabbitmq}, the virtual host is judged by RabbitMQ's rules. */
+  /**
+   * With {@code rabbitmq}, the virtual host is judged by RabbitMQ's rules. With {@code trashless},
+   * its cluster has no trash.
+   */
   ADD_VHOST,
+  /** With {@code user}, a new administrator of that name does it. */
   DELETE_VHOST,
   /** Sets the pattern {@code write} of the user who publishes. */
   PERMIT,
@@ -45,12 +49,19 @@ public enum Verb {
   PEEK,
   PURGE,
   /**
-   * Restores all that the trash has of the target {@code to} a queue, which is always the same for
-   * one target, and waits for the end. It counts as refused if an entry has yielded.
+   * Restores the purges and deletions of the target {@code to} a queue, which is always the same
+   * for one target, and waits for the end. It counts as refused if an entry has yielded.
    */
   RESTORE,
-  /** Drops all that the trash has of the target. */
+  /** Drops the purges and deletions of the target from the trash. */
   DROP_TRASH,
+  /**
+   * Begins to restore one {@code entry} of the target, of any {@code cause}, into the queue that
+   * {@link Salvage} names. Only the deliveries from there count.
+   */
+  SALVAGE,
+  /** The trash says that it has given up messages of the target to make room. */
+  YIELDED,
   PAUSE,
   RESUME,
   CANCEL_DELAYED,
@@ -61,7 +72,10 @@ public enum Verb {
   /** The command {@code queue move-messages}. */
   MOVE_MESSAGES,
   MOVE_TO_SHARD,
-  /** Sets the shovel that leads from the target {@code to} another queue. */
+  /**
+   * Sets the shovel that leads from the target {@code to} a queue, or to an exchange without
+   * bindings.
+   */
   SHOVEL,
   RESTART_SHOVEL,
   DELETE_SHOVEL,

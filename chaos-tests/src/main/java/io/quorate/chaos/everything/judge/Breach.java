@@ -14,6 +14,7 @@ public record Breach(Rule rule, String problem, int messages, String story) {
     OWED_LETTERS("what a queue owes outlives the queue and the policy"),
     OWN_WORK("the broker's own work costs the user nothing"),
     STATE_FOLLOWS_RULE("state follows its rule"),
+    NOTHING_UNASKED("what no explicit rule removes can be restored"),
     EXACT_RESTORE("the trash returns each message once, in order"),
     WHOLE_BACKUP("a backup has every message");
 

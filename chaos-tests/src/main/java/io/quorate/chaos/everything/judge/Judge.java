@@ -2,6 +2,7 @@ package io.quorate.chaos.everything.judge;
 
 import io.quorate.chaos.everything.journal.Action;
 import io.quorate.chaos.everything.journal.Outcome;
+import io.quorate.chaos.everything.journal.Salvage;
 import io.quorate.chaos.everything.journal.Step;
 import io.quorate.chaos.everything.journal.Verb;
 import java.util.ArrayList;
@@ -78,7 +79,9 @@ public final class Judge {
         .forEach(
             step ->
                 report(
-                    step.action().has("to") ? Breach.Rule.EXACT_RESTORE : Breach.Rule.OWED_LETTERS,
+                    step.action().has("to") || step.action().has("entry")
+                        ? Breach.Rule.EXACT_RESTORE
+                        : Breach.Rule.OWED_LETTERS,
                     "'%s' has messages that no client can get".formatted(step.target()),
                     -1,
                     Set.of(step.target())));
@@ -87,6 +90,13 @@ public final class Judge {
 
   public long returnedFromTrash() {
     return restores.peeksAroundRemovals().mapToLong(Restores.Peeks::countReturned).sum();
+  }
+
+  /** How many messages the drain has got out of the trash. */
+  public long salvaged() {
+    return deliveries.values().stream()
+        .filter(received -> received.stream().map(Step::target).anyMatch(Salvage::isQueue))
+        .count();
   }
 
   public long confirmed() {
@@ -152,7 +162,7 @@ public final class Judge {
       if (step.outcome() == Outcome.BESIDE_BACKUP) {
         continue;
       }
-      if (message == null || !traffic.reach(message.publish()).contains(queue)) {
+      if (message == null || !canReach(message, Salvage.originOf(queue))) {
         boolean isByCommand =
             steps.of(Verb.REPAIR_RETRY).findAny().isPresent()
                 || traffic.into(queue).anyMatch(flow -> flow.way() == Traffic.Way.MOVED);
@@ -161,7 +171,7 @@ public final class Judge {
             "delivered from '%s', to which nothing led it".formatted(queue),
             number,
             Set.copyOf(topology.queues()));
-      } else if (!step.action().text("answer").equals("ack")) {
+      } else if (!step.action().text("answer").equals("ack") && !Salvage.isQueue(queue)) {
         Search search = search(message);
         if (!search.endsIn(queue) && isComplete()) {
           reportLoss(message, search, "seen in '" + queue + "'");
@@ -169,6 +179,10 @@ public final class Judge {
         }
       }
     }
+  }
+
+  private boolean canReach(Message message, String queue) {
+    return traffic.reach(message.publish()).contains(queue) || queue.startsWith(Action.REMNANT);
   }
 
   private void checkRestores() {

@@ -52,7 +52,17 @@ record Restores(Steps steps, Topology topology, Traffic traffic) {
         .map(restore -> restore.action().text("to"));
   }
 
-  private boolean canBeErased(Step removal, long until) {
+  /** The queues that can have got some of what a purge or a deletion has removed. */
+  Stream<String> possibleTargetsOf(Step removal) {
+    return steps
+        .on(removal.target(), Verb.RESTORE)
+        .filter(restore -> restore.end() >= removal.start())
+        .map(restore -> restore.action().text("to"))
+        .distinct();
+  }
+
+  /** Whether the operator can have asked, until a time, that the removed messages are destroyed. */
+  boolean canBeErased(Step removal, long until) {
     return steps
             .on(removal.target(), Verb.DROP_TRASH)
             .anyMatch(drop -> drop.end() >= removal.start() && drop.start() <= until)

@@ -1,6 +1,8 @@
 package io.quorate.chaos.everything.judge;
 
+import io.quorate.chaos.everything.journal.Action;
 import io.quorate.chaos.everything.journal.Outcome;
+import io.quorate.chaos.everything.journal.Salvage;
 import io.quorate.chaos.everything.journal.Step;
 import io.quorate.chaos.everything.journal.Verb;
 import io.quorate.chaos.everything.judge.Traffic.Flow;
@@ -12,11 +14,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Looks for an allowed end of one message: a client acked it, or a rule removed it. A rule that
+ * Looks for an allowed end of one message: a client acked it, or an explicit rule removed it. Any
+ * other rule or command explains its absence only if it has returned from the trash. A rule that
  * only passes the message on explains nothing until the message has an allowed end in the next
  * queue too.
  */
@@ -147,16 +151,24 @@ final class Search {
     String stream = stay.queue();
     return deliveries(stream).findAny().isPresent()
         || steps.changes(stream, Verb.TRIM).map(Span::of).anyMatch(stay.span()::overlaps)
-        || topology
-            .rules(stream, stay.span())
-            .anyMatch(
-                rules ->
-                    isTooOld(stay, rules)
-                        || traffic.canExceed(
-                            stream, rules, traffic.length(stream, rules.span().to())));
+        || topology.rules(stream, stay.span()).anyMatch(rules -> endsByRetention(stay, rules));
   }
 
-  private static boolean isTooOld(Stay stay, Rules rules) {
+  private boolean endsByRetention(Stay stay, Rules rules) {
+    long until = rules.span().to();
+    Predicate<Rules> removes =
+        one ->
+            isTooOld(stay, one, until)
+                || traffic.canExceed(stay.queue(), one, traffic.length(stay.queue(), until));
+    return removes.test(rules) && (heldOnArrival(stay, removes) || endsInTrash(stay, rules.span()));
+  }
+
+  /** A limit is explicit for a message only if it was as low when the message came. */
+  private boolean heldOnArrival(Stay stay, Predicate<Rules> removes) {
+    return topology.rules(stay.queue(), stay.arrival()).anyMatch(removes);
+  }
+
+  private static boolean isTooOld(Stay stay, Rules rules, long until) {
     Object declared = rules.arguments().getOrDefault("x-max-age", rules.text("max-age"));
     Object own = rules.policy().getOrDefault("max-age", declared);
     return rules.has("max-age")
@@ -164,7 +176,7 @@ final class Search {
             .anyMatch(
                 age ->
                     stay.since() + Duration.parse("PT" + age).toNanos() - Span.CLOCK_ERROR
-                        <= rules.span().to());
+                        <= until);
   }
 
   private void meetFeatures(Stay stay) {
@@ -185,24 +197,63 @@ final class Search {
     meetFeatures(stay);
     return isRemovedByCommand(stay)
         || topology.expiries(stay.queue()).stream()
-            .anyMatch(expiry -> expiry.overlaps(stay.span()) && !isDeadBefore(stay, expiry.from()))
+            .anyMatch(expiry -> !isDeadBefore(stay, expiry.from()) && endsWithQueue(stay, expiry))
         || topology.rules(stay.queue(), stay.span()).anyMatch(rules -> endsByRules(stay, rules))
         || traffic.from(stay.queue()).anyMatch(flow -> endsAfterMove(stay, flow));
+  }
+
+  // ---- the trash
+
+  /**
+   * Whether the message has an allowed end if its queue has removed it at some moment of a time,
+   * although no explicit rule has asked for that.
+   */
+  private boolean endsInTrash(Stay stay, Span removal) {
+    String queue = stay.queue();
+    if (!steps.hasTrash()
+        || deliveries.stream().anyMatch(step -> isSalvageOf(queue, step.target()))
+        || topology.isExclusive(queue)
+        || topology.rules(queue, removal.and(stay.span())).anyMatch(Rules::isTrashOff)
+        || steps.on(queue, Verb.YIELDED).anyMatch(seen -> seen.end() >= removal.from())
+        || canExpireAfterRestore(stay)) {
+      return true;
+    }
+    meet(Breach.Rule.NOTHING_UNASKED);
+    return false;
+  }
+
+  /** The name of a remnant does not tell which queue it was. */
+  private static boolean isSalvageOf(String queue, String salvage) {
+    String origin = Salvage.originOf(salvage);
+    return Salvage.isQueue(salvage) && (origin.equals(queue) || origin.startsWith(Action.REMNANT));
+  }
+
+  /** A restored message has what was left of its own time to live. */
+  private boolean canExpireAfterRestore(Stay stay) {
+    return expiry(stay, Rules.UNLIMITED) <= steps.whole().to();
   }
 
   // ---- commands
 
   private boolean isDeleted(Stay stay) {
-    return topology
-        .deletions(
-            stay.queue(), deletion -> canMissTrash(deletion) || endsAfterRemoval(stay, deletion))
-        .anyMatch(stay.span()::overlaps);
+    return steps
+            .changes(stay.queue(), Verb.DELETE)
+            .anyMatch(
+                deletion ->
+                    canMissQueue(stay, Span.of(deletion)) || endsAfterRemoval(stay, deletion))
+        || topology.indirectDeletions(stay.queue()).anyMatch(end -> endsWithQueue(stay, end));
+  }
+
+  private boolean endsWithQueue(Stay stay, Span deletion) {
+    return canMissQueue(stay, deletion)
+        || (deletion.overlaps(stay.span()) && endsInTrash(stay, deletion));
   }
 
   /** A message that arrives during a deletion is confirmed, but need not enter the queue. */
-  private boolean canMissTrash(Step deletion) {
-    return message.arrival().to() >= deletion.start()
-        || !traffic.hasOnlyPublishersAndRestores(deletion.target());
+  private boolean canMissQueue(Stay stay, Span deletion) {
+    Span arrival =
+        traffic.hasOnlyPublishersAndRestores(stay.queue()) ? message.arrival() : stay.arrival();
+    return deletion.overlaps(stay.span()) && arrival.to() >= deletion.from();
   }
 
   /** A purge or a deletion that was undone only passes the message on. */
@@ -210,19 +261,30 @@ final class Search {
     if (!Span.of(removal).overlaps(stay.span())) {
       return false;
     }
-    Optional<String> target = new Restores(steps, topology, traffic).targetOf(removal);
+    Restores restores = new Restores(steps, topology, traffic);
+    Predicate<String> endsThere =
+        to -> ends(new Stay(to, Way.RESTORED, Math.max(stay.since(), removal.start())));
+    Optional<String> target = restores.targetOf(removal);
     if (target.isEmpty()) {
-      return true;
+      return restores.canBeErased(removal, Span.NEVER)
+          || endsInTrash(stay, Span.of(removal))
+          || restores.possibleTargetsOf(removal).anyMatch(endsThere);
     }
     meet(Breach.Rule.EXACT_RESTORE);
-    return ends(new Stay(target.get(), Way.RESTORED, Math.max(stay.since(), removal.start())));
+    return endsThere.test(target.get());
   }
 
   private boolean isRemovedByCommand(Stay stay) {
     return steps
         .on(stay.queue(), Verb.PURGE, Verb.REPAIR_DELETE, Verb.CANCEL_DELAYED, Verb.TAKE)
         .filter(step -> Span.of(step).overlaps(stay.span()) && canRemove(step))
-        .anyMatch(step -> step.verb() != Verb.PURGE || endsAfterRemoval(stay, step));
+        .anyMatch(
+            step ->
+                switch (step.verb()) {
+                  case PURGE -> endsAfterRemoval(stay, step);
+                  case REPAIR_DELETE -> endsInTrash(stay, Span.of(step));
+                  default -> true;
+                });
   }
 
   private boolean canRemove(Step step) {
@@ -248,6 +310,9 @@ final class Search {
         || !traffic.reach(message.publish()).contains(flow.to())) {
       return false;
     }
+    if (flow.to().startsWith(Action.EXCHANGE)) {
+      return endsInTrash(stay, flow.span());
+    }
     meet(Breach.Rule.OWN_WORK);
     Stay next = new Stay(flow.to(), flow.way(), Math.max(stay.since(), flow.span().from()));
     return ends(next) || (flow.way() == Way.BRIDGED && isDuplicate(flow.to(), next.arrival()));
@@ -257,12 +322,22 @@ final class Search {
 
   private boolean endsByRules(Stay stay, Rules rules) {
     Span span = rules.span().and(stay.span());
+    long until = span.to();
+    Predicate<Rules> expires = one -> expiry(stay, one.limit("message-ttl")) <= until;
+    Predicate<Rules> pushesOut = one -> isPushedOut(stay, one, until);
     return answers(stay, "reject")
-            .anyMatch(step -> endsAfterDeath(stay, rules, span.and(Span.of(step)), Way.REJECTED))
+            .map(step -> span.and(Span.of(step)))
+            .anyMatch(death -> endsAfterDeath(stay, rules, death, Way.REJECTED, () -> true))
         || endsAfterDeath(
-            stay, rules, span.and(Span.since(earliestExpiry(stay, rules))), Way.DROPPED)
-        || ((requeues(stay.queue(), span.to()) > rules.deliveryLimit() || isPushedOut(stay, rules))
-            && endsAfterDeath(stay, rules, span, Way.DROPPED));
+            stay,
+            rules,
+            span.and(Span.since(earliestExpiry(stay, rules))),
+            Way.DROPPED,
+            () -> heldOnArrival(stay, expires))
+        || (pushesOut.test(rules)
+            && endsAfterDeath(stay, rules, span, Way.DROPPED, () -> heldOnArrival(stay, pushesOut)))
+        || (requeues(stay.queue(), until) > rules.deliveryLimit()
+            && endsAfterDeath(stay, rules, span, Way.DROPPED, () -> false));
   }
 
   /** A dead letter has lost its own time to live. */
@@ -277,9 +352,11 @@ final class Search {
     boolean isTimed =
         topology.rules(stay.queue(), stay.arrival()).anyMatch(one -> one.has("message-ttl"))
             && !hasLostTimer(stay, rules.span().from());
-    return stay.arrival().from()
-        + timeToLive(stay, isTimed ? rules.limit("message-ttl") : Rules.UNLIMITED)
-        - Span.CLOCK_ERROR;
+    return expiry(stay, isTimed ? rules.limit("message-ttl") : Rules.UNLIMITED);
+  }
+
+  private long expiry(Stay stay, long ttlOfQueue) {
+    return stay.arrival().from() + timeToLive(stay, ttlOfQueue) - Span.CLOCK_ERROR;
   }
 
   /** A timer ends with its policy if the queue has a leader then, which a confirm shows. */
@@ -327,9 +404,9 @@ final class Search {
     return take.isOk() ? Math.min(deliveries, 1) : 1;
   }
 
-  private boolean isPushedOut(Stay stay, Rules rules) {
+  private boolean isPushedOut(Stay stay, Rules rules, long until) {
     String queue = stay.queue();
-    long length = traffic.lengthFrom(message, queue, rules.span().to());
+    long length = traffic.lengthFrom(message, queue, until);
     if (rules.has("last-value") && length > 1) {
       return true;
     }
@@ -377,7 +454,7 @@ final class Search {
         || topology
             .rules(queue, death)
             .filter(Rules::hasDeadLetters)
-            .anyMatch(rules -> endsAfterDeath(stay, rules, death.and(rules.span()), Way.DROPPED));
+            .anyMatch(rules -> endsAsDeadLetter(stay, rules, death.and(rules.span()), Way.DROPPED));
   }
 
   private boolean canDiscardLetter(Stay stay) {
@@ -385,21 +462,28 @@ final class Search {
             steps.changes("", Verb.DELETE_VHOST),
             steps.on(stay.queue(), Verb.REPAIR_DELETE).filter(this::canRemove))
         .map(Span::of)
-        .anyMatch(stay.span()::overlaps);
+        .anyMatch(removal -> removal.overlaps(stay.span()) && endsInTrash(stay, removal));
+  }
+
+  private boolean endsAfterDeath(
+      Stay stay, Rules rules, Span death, Way way, BooleanSupplier isExplicit) {
+    if (death.isEmpty()) {
+      return false;
+    }
+    return rules.hasDeadLetters()
+        ? endsAsDeadLetter(stay, rules, death, way)
+        : isExplicit.getAsBoolean() || endsInTrash(stay, death);
   }
 
   /** A dead letter follows the rules of its death, or later ones that name an exchange. */
-  private boolean endsAfterDeath(Stay stay, Rules rules, Span death, Way way) {
-    if (death.isEmpty() || !rules.hasDeadLetters()) {
-      return !death.isEmpty();
-    }
+  private boolean endsAsDeadLetter(Stay stay, Rules rules, Span death, Way way) {
     meet(Breach.Rule.OWED_LETTERS);
     return topology
         .rules(stay.queue(), Span.since(death.from()))
         .filter(Rules::hasDeadLetters)
         .anyMatch(
             later ->
-                endsAsDeadLetter(
+                endsOnRoute(
                     stay,
                     later,
                     Math.max(death.from(), later.span().from()),
@@ -407,20 +491,24 @@ final class Search {
                     rules.isAtLeastOnce() || later.isAtLeastOnce()));
   }
 
-  private boolean endsAsDeadLetter(Stay stay, Rules rules, long since, Way way, boolean isKept) {
+  private boolean endsOnRoute(Stay stay, Rules rules, long since, Way way, boolean isKept) {
     Topology.Route route = topology.deadLetterRoute(rules, since);
     Span span = Span.since(since);
 
     if (!isKept
         && (route.certain().isEmpty()
-            || (route.possible().size() > 1 && traffic.canExceedQuota(2, span)))) {
+            || (route.possible().size() > 1 && traffic.canExceedQuota(2, span)))
+        && endsInTrash(stay, span)) {
       return true;
     }
+    Predicate<String> arrives = to -> ends(new Stay(to, way, since));
+    // A queue that would close a cycle is left out, and the letter goes on to the others.
     Predicate<String> endsThere =
         to ->
-            ends(new Stay(to, way, since))
-                || (!isKept && traffic.canRefuse(to, span))
-                || canBeCycle(stay, to, way);
+            arrives.test(to)
+                || (!isKept && traffic.canRefuse(to, span) && endsInTrash(stay, span))
+                || (canBeCycle(stay, to, way)
+                    && (endsInTrash(stay, span) || route.possible().stream().anyMatch(arrives)));
     return route.certain().isEmpty()
         ? route.possible().stream().anyMatch(endsThere)
         : route.certain().stream().allMatch(endsThere);

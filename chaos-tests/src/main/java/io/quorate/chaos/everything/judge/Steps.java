@@ -81,6 +81,10 @@ final class Steps {
     return of(Verb.ADD_VHOST).anyMatch(step -> step.action().has("rabbitmq"));
   }
 
+  boolean hasTrash() {
+    return of(Verb.ADD_VHOST).noneMatch(step -> step.action().addsVhostWithoutTrash());
+  }
+
   Stream<Step> all() {
     return all.stream();
   }

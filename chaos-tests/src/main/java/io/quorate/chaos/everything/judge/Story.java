@@ -1,6 +1,7 @@
 package io.quorate.chaos.everything.judge;
 
 import io.quorate.chaos.everything.journal.Action;
+import io.quorate.chaos.everything.journal.Salvage;
 import io.quorate.chaos.everything.journal.Step;
 import java.util.Locale;
 import java.util.Set;
@@ -40,7 +41,7 @@ final class Story {
       case BACKUP, MIGRATION, DELETE_VHOST, PERMIT, QUOTA -> true;
       case RETURNED, NACKED -> false;
       default ->
-          queues.contains(action.target())
+          queues.contains(Salvage.originOf(action.target()))
               || queues.contains(action.text("to"))
               || action.target().startsWith(Action.EXCHANGE);
     };

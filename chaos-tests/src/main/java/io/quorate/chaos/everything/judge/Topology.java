@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -41,6 +40,10 @@ final class Topology {
     return steps.on(queue, Verb.DECLARE).anyMatch(step -> step.action().declaresStream());
   }
 
+  boolean isExclusive(String queue) {
+    return steps.on(queue, Verb.DECLARE_TEMPORARY).anyMatch(step -> step.action().has("exclusive"));
+  }
+
   /** The rules that can have been in force at some moment of a time. */
   Stream<Rules> rules(String name, Span span) {
     return rules.computeIfAbsent(name, key -> Rules.of(steps, name, arguments(name))).stream()
@@ -60,18 +63,11 @@ final class Topology {
         .orElse(Map.of());
   }
 
-  /** When a queue or an exchange can have been deleted, other than by expiry. */
-  private Stream<Span> deletions(String name) {
-    return deletions(name, command -> true);
-  }
-
-  /** As {@link #deletions(String)}, with only some of the commands that name it. */
-  Stream<Span> deletions(String name, Predicate<Step> isCounted) {
-    Stream<Span> commands =
-        Stream.concat(
-                steps.changes(name, Verb.DELETE, Verb.DELETE_EXCHANGE).filter(isCounted),
-                steps.changes("", Verb.DELETE_VHOST))
-            .map(Span::of);
+  /**
+   * When a queue or an exchange can have ended with its virtual host, its connection or its last
+   * consumer.
+   */
+  Stream<Span> indirectDeletions(String name) {
     Stream<Step> users =
         steps
             .on(name, Verb.DECLARE_TEMPORARY)
@@ -82,7 +78,9 @@ final class Topology {
                         : steps
                             .on(name, Verb.TAKE)
                             .filter(take -> !take.action().text("by").equals("get")));
-    return Stream.concat(commands, users.map(step -> Span.since(step.start())));
+    return Stream.concat(
+        steps.changes("", Verb.DELETE_VHOST).map(Span::of),
+        users.map(step -> Span.since(step.start())));
   }
 
   /** When a queue can have been unused for its {@code expires}. */
@@ -122,7 +120,11 @@ final class Topology {
   }
 
   boolean canEnd(String name, Span span) {
-    return Stream.concat(deletions(name), expiries(name).stream()).anyMatch(span::overlaps);
+    return steps
+            .changes(name, Verb.DELETE, Verb.DELETE_EXCHANGE)
+            .map(Span::of)
+            .anyMatch(span::overlaps)
+        || Stream.concat(indirectDeletions(name), expiries(name).stream()).anyMatch(span::overlaps);
   }
 
   boolean isPresent(String name, Span span) {

@@ -202,20 +202,23 @@ final class Traffic {
             .anyMatch(take -> !take.isOk() || take.action().text("answer").matches("requeue|none"));
   }
 
-  /** Whether so many messages can be more than the limits of a queue allow. */
+  /** Whether so many messages can be more than the limits allow. A queue counts only bodies. */
   boolean canExceed(String queue, Rules rules, long length) {
-    return length > rules.limit("max-length")
-        || length > rules.limit("max-length-bytes") / messageBytes(queue);
+    long bytes = topology.isStream(queue) ? messageBytes(queue) : bodyBytes();
+    return length > rules.limit("max-length") || length > rules.limit("max-length-bytes") / bytes;
   }
 
-  /** Headers grow on the way through other queues. RabbitMQ counts only bodies. */
-  private long messageBytes(String queue) {
+  private long bodyBytes() {
     return steps
-            .of(Verb.PUBLISH)
-            .mapToInt(publish -> publish.action().number("bytes"))
-            .max()
-            .orElse(0)
-        + PROPERTY_BYTES * (steps.isOfRabbitMq() ? 0 : hasOnlyPublishers(queue) ? 1L : 10L);
+        .of(Verb.PUBLISH)
+        .mapToInt(publish -> publish.action().number("bytes"))
+        .max()
+        .orElse(1);
+  }
+
+  /** Headers grow on the way through other queues. */
+  private long messageBytes(String queue) {
+    return bodyBytes() + PROPERTY_BYTES * (hasOnlyPublishers(queue) ? 1L : 10L);
   }
 
   boolean canRefuse(String queue, Span span) {

@@ -2,6 +2,7 @@ package io.quorate.chaos.everything.judge;
 
 import static io.quorate.chaos.everything.judge.Breach.Rule.CURRENT_CATALOG;
 import static io.quorate.chaos.everything.judge.Breach.Rule.EXACT_RESTORE;
+import static io.quorate.chaos.everything.judge.Breach.Rule.NOTHING_UNASKED;
 import static io.quorate.chaos.everything.judge.Breach.Rule.OWED_LETTERS;
 import static io.quorate.chaos.everything.judge.Breach.Rule.OWN_WORK;
 import static io.quorate.chaos.everything.judge.Breach.Rule.STATE_FOLLOWS_RULE;
@@ -13,17 +14,22 @@ import io.quorate.chaos.everything.Findings;
 import io.quorate.chaos.everything.journal.Action;
 import io.quorate.chaos.everything.journal.Journal;
 import io.quorate.chaos.everything.journal.Outcome;
+import io.quorate.chaos.everything.journal.Salvage;
 import io.quorate.chaos.everything.journal.Verb;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Each excuse, with a history that it covers and a similar one that it does not. */
 class JudgeTest {
@@ -57,7 +63,6 @@ class JudgeTest {
   void whatRabbitMqKeepsHasToSurviveAMigration() {
     List<Supplier<Planted>> histories =
         List.of(
-            () -> queue("x-max-length-bytes", 32),
             () -> queue().policy("max-length", 1, "delivery-limit", 5),
             () -> queue("x-queue-type", "quorum").policy("max-length", 1, "queue-mode", "lazy"),
             () ->
@@ -67,7 +72,6 @@ class JudgeTest {
       history.get().publish("q", 2).ack("q", 1).isAllowed();
       inRabbitMq(history.get()).publish("q", 2).ack("q", 1).isForbidden();
     }
-    inRabbitMq(queue("x-max-length-bytes", 31)).publish("q", 2).ack("q", 1).isAllowed();
     inRabbitMq(queue().policy("max-length", 1)).publish("q", 2).ack("q", 1).isAllowed();
   }
 
@@ -108,8 +112,8 @@ class JudgeTest {
     Supplier<Planted> history =
         () -> queue().then(Verb.DECLARE_TEMPORARY, "t", "autoDelete", true).publish("t", 1);
 
-    history.get().then(Verb.TAKE, "t", "by", "consume").isAllowed();
-    history.get().then(Verb.TAKE, "t", "by", "get").isForbidden();
+    history.get().then(Verb.TAKE, "t", "by", "consume").salvage("t", 0).isAllowed();
+    history.get().then(Verb.TAKE, "t", "by", "get").salvage("t", 0).isForbidden();
   }
 
   @Test
@@ -185,8 +189,8 @@ class JudgeTest {
         .publish("q", 3)
         .ack("q", 1, 2)
         .isForbidden();
-    queue("x-max-length-bytes", 10).publish("q", 1).isAllowed();
-    queue("x-max-length-bytes", 1_000).publish("q", 1).isForbidden();
+    queue("x-max-length-bytes", 31).publish("q", 2).ack("q", 1).isAllowed();
+    queue("x-max-length-bytes", 32).publish("q", 2).ack("q", 1).isForbidden();
     queue("x-last-value", true).publish("q", 2).ack("q", 1).isAllowed();
     queue("x-last-value", true).publish("q", 2).ack("q", 0).isForbidden();
   }
@@ -203,15 +207,21 @@ class JudgeTest {
   void aCommandRemovesOnlyWhatWasThere() {
     for (Verb command : List.of(Verb.PURGE, Verb.DELETE, Verb.REPAIR_DELETE, Verb.CANCEL_DELAYED)) {
       Action action = Action.of(command, "q", "all", true, "key", "a");
-      queue().publish("q", 1, "delayKey", "a").add(action, List.of()).isAllowed();
-      queue().add(action, List.of()).publish("q", 1, "delayKey", "a").isForbidden();
+      queue().publish("q", 1, "delayKey", "a").add(action, List.of()).salvage("q", 0).isAllowed();
+      queue().add(action, List.of()).publish("q", 1, "delayKey", "a").salvage("q", 0).isForbidden();
       queue()
           .publish("q", 1, "delayKey", "a")
           .add(action, List.of())
           .take("q", "none", 0)
+          .salvage("q", 0)
           .isForbidden();
     }
-    queue().publish("q", 2).add(Action.of(Verb.REPAIR_DELETE, "q"), List.of(0)).isForbidden();
+    queue()
+        .publish("q", 2)
+        .add(Action.of(Verb.REPAIR_DELETE, "q"), List.of(0))
+        .salvage("q", 0, 1)
+        .isForbidden();
+    queue().publish("q", 1, "delayKey", "a").then(Verb.CANCEL_DELAYED, "q", "key", "a").isAllowed();
     queue().publish("q", 1).then(Verb.CANCEL_DELAYED, "q", "key", "a").isForbidden();
   }
 
@@ -235,13 +245,15 @@ class JudgeTest {
   }
 
   @Test
-  void onlyAtMostOnceDropsAnUnwantedDeadLetter() {
+  void onlyAtMostOnceGivesAnUnwantedDeadLetterUp() {
     for (String target : List.of("missing", "sink")) {
       for (String strategy : List.of("at-most-once", "at-least-once")) {
         Planted history =
             queue(lettersTo(target, "x-dead-letter-strategy", strategy))
                 .policyOf("full", "sink", 1, "max-length", 0, "overflow", "reject-publish")
-                .publish("q", 1, "expiration", 0);
+                .publish("q", 1)
+                .take("q", "reject", 0)
+                .salvage("q", 0);
 
         assertThat(history.judge().breaches().isEmpty()).isEqualTo(strategy.equals("at-most-once"));
       }
@@ -323,7 +335,7 @@ class JudgeTest {
                 .then(Verb.RESTART_SHOVEL, "source");
 
     shovelled.get().breaks(OWN_WORK);
-    shovelled.get().ack("source").isAllowed();
+    shovelled.get().ack("source").salvage("source", 0).isAllowed();
   }
 
   private static Planted retryLoop() {
@@ -332,15 +344,28 @@ class JudgeTest {
 
   @Test
   void aCycleEndsOnlyWithoutARejection() {
-    retryLoop().publish("q", 1, "expiration", 0).isAllowed();
-    retryLoop().publish("q", 1).take("q", "reject", 0, 0).breaks(OWED_LETTERS);
+    retryLoop().publish("q", 1, "expiration", 0).salvage("wait", 0).isAllowed();
+    retryLoop().publish("q", 1).take("q", "reject", 0, 0).salvage("wait", 0).breaks(OWED_LETTERS);
   }
 
   @Test
   void onlyClientsUseUpTheDeliveryLimit() {
-    queue("x-delivery-limit", 1).publish("q", 1).take("q", "requeue", 0, 0).isAllowed();
-    queue("x-delivery-limit", 1).publish("q", 1).take("q", "requeue", 0).isForbidden();
-    queue("x-delivery-limit", 0).publish("q", 1).ack("q").but(Outcome.UNKNOWN).isAllowed();
+    queue("x-delivery-limit", 1)
+        .publish("q", 1)
+        .take("q", "requeue", 0, 0)
+        .salvage("q", 0)
+        .isAllowed();
+    queue("x-delivery-limit", 1)
+        .publish("q", 1)
+        .take("q", "requeue", 0)
+        .salvage("q", 0)
+        .isForbidden();
+    queue("x-delivery-limit", 0)
+        .publish("q", 1)
+        .ack("q")
+        .but(Outcome.UNKNOWN)
+        .salvage("q", 0)
+        .isAllowed();
     queue("x-delivery-limit", 0)
         .publish("q", 1)
         .then(Verb.SHOVEL, "q", "to", "sink")
@@ -442,14 +467,15 @@ class JudgeTest {
   void aLaterPolicyDoesNotReviveATimer() {
     Supplier<Planted> timed = () -> queue().policy("message-ttl", 60_000).publish("q", 1);
 
-    timed.get().publish("q", 1).policy("message-ttl", 500).ack("q", 1).isAllowed();
-    timed.get().noPolicy().policy("message-ttl", 500).isAllowed();
+    timed.get().publish("q", 1).policy("message-ttl", 500).ack("q", 1).salvage("q", 0).isAllowed();
+    timed.get().noPolicy().policy("message-ttl", 500).salvage("q", 0).isAllowed();
     timed
         .get()
         .noPolicy()
         .publish("q", 1)
         .policy("message-ttl", 500)
         .ack("q", 1)
+        .salvage("q", 0)
         .breaks(STATE_FOLLOWS_RULE);
   }
 
@@ -492,6 +518,168 @@ class JudgeTest {
         .breaks(WHOLE_BACKUP);
   }
 
+  /** Each history loses the message 0 from {@code q}, although no explicit rule asks for that. */
+  static Stream<Named<Supplier<Planted>>> unaskedRemovals() {
+    return Stream.of(
+        history(
+            "a delivery limit",
+            () -> queue("x-delivery-limit", 0).publish("q", 1).take("q", "requeue", 0)),
+        history(
+            "the delivery limit that nobody has set",
+            () ->
+                queue("x-queue-type", "quorum")
+                    .publish("q", 1)
+                    .take("q", "none", Collections.nCopies(21, 0).toArray(Integer[]::new))),
+        history(
+            "a missing dead-letter exchange",
+            () -> queue("x-dead-letter-exchange", "x").publish("q", 1).take("q", "reject", 0)),
+        history(
+            "an unbound dead-letter exchange",
+            () ->
+                queue("x-dead-letter-exchange", "x", "x-message-ttl", 1)
+                    .fanout("x")
+                    .publish("q", 1)),
+        history(
+            "a full dead-letter queue",
+            () ->
+                queue(lettersTo("sink"))
+                    .policyOf("full", "^sink$", 1, "max-length", 0, "overflow", "reject-publish")
+                    .publish("q", 1)
+                    .take("q", "reject", 0)),
+        history("a cycle", () -> queue(lettersTo("q", "x-message-ttl", 1)).publish("q", 1)),
+        history(
+            "a lowered time to live",
+            () -> queue().policy("message-ttl", 60_000).publish("q", 1).policy("message-ttl", 1)),
+        history("a new length limit", () -> queue().publish("q", 1).policy("max-length", 0)),
+        history(
+            "a lowered limit of bytes",
+            () -> queue("x-max-length-bytes", 16).publish("q", 1).policy("max-length-bytes", 15)),
+        history(
+            "a limit that has begun to drop",
+            () ->
+                queue()
+                    .policy("max-length", 1, "overflow", "reject-publish")
+                    .publish("q", 1)
+                    .policy("max-length", 1)
+                    .publish("q", 1)
+                    .ack("q", 1)),
+        history(
+            "a new retention",
+            () -> queue("x-queue-type", "stream").publish("q", 1).policy("max-age", "1s")),
+        history(
+            "message delete",
+            () -> queue().publish("q", 1).then(Verb.REPAIR_DELETE, "q", "all", true)),
+        history(
+            "a shovel to an unbound exchange",
+            () -> queue().fanout("x").publish("q", 1).then(Verb.SHOVEL, "q", "to", "x")),
+        history("a purge", () -> queue().publish("q", 1).then(Verb.PURGE, "q")),
+        history("a deletion", () -> queue().publish("q", 1).then(Verb.DELETE, "q")),
+        history(
+            "a deleted virtual host", () -> queue().publish("q", 1).then(Verb.DELETE_VHOST, "")),
+        history("an unused queue", () -> queue("x-expires", 1_000).publish("q", 1)));
+  }
+
+  private static Named<Supplier<Planted>> history(String name, Supplier<Planted> history) {
+    return Named.of(name, history);
+  }
+
+  @ParameterizedTest
+  @MethodSource("unaskedRemovals")
+  void whatNoExplicitRuleRemovesHasToReturnFromTheTrash(Supplier<Planted> history) {
+    history.get().breaks(NOTHING_UNASKED);
+    history.get().salvage("q").breaks(NOTHING_UNASKED);
+    history.get().salvage("sink", 0).isForbidden();
+    history.get().salvage("q", 0).isAllowed();
+    history.get().salvage("q", 0, 0).isAllowed();
+    history.get().after(2_000).then(Verb.YIELDED, "q").isAllowed();
+    history.get().then(Verb.ADD_VHOST, "", "trashless", true).isAllowed();
+    inRabbitMq(history.get()).isAllowed();
+  }
+
+  @Test
+  void aLimitIsExplicitIfItHeldWhenTheMessageCame() {
+    queue()
+        .policy("max-length", 1)
+        .publish("q", 2)
+        .policy("max-length", 0)
+        .salvage("q", 1)
+        .isAllowed();
+    queue()
+        .policy("max-length", 1)
+        .publish("q", 2)
+        .policy("max-length", 0)
+        .salvage("q", 0)
+        .breaks(NOTHING_UNASKED);
+    queue().publish("q", 1).meanwhile().policy("max-length", 0).isAllowed();
+    queue().policy("message-ttl", 100).publish("q", 1).policy("message-ttl", 500).isAllowed();
+    queue("x-queue-type", "stream").policy("max-age", "1s").publish("q", 1).isAllowed();
+  }
+
+  @Test
+  void aDeadLetterNeedsNoTrashIfAQueueTakesIt() {
+    Supplier<Planted> cycling =
+        () -> queue("x-dead-letter-exchange", "x", "x-message-ttl", 1).fanout("x", "q", "sink");
+
+    cycling.get().publish("q", 1).ack("sink", 0).isAllowed();
+    cycling.get().publish("q", 1).salvage("q", 0).isForbidden();
+    queue()
+        .publish("q", 1)
+        .policy("max-length", 0, "dead-letter-exchange", "", "dead-letter-routing-key", "sink")
+        .ack("sink", 0)
+        .isAllowed();
+  }
+
+  @Test
+  void theOwnerCanDoWithoutTheTrash() {
+    Supplier<Planted> limited = () -> queue("x-delivery-limit", 0);
+
+    limited.get().policy("trash", false).publish("q", 1).take("q", "none", 0).isAllowed();
+    limited
+        .get()
+        .policy("trash", false)
+        .noPolicy()
+        .publish("q", 1)
+        .take("q", "none", 0)
+        .breaks(NOTHING_UNASKED);
+    limited
+        .get()
+        .publish("q", 1)
+        .take("q", "none", 0)
+        .then(Verb.DROP_TRASH, "q")
+        .breaks(NOTHING_UNASKED);
+    queue().then(Verb.DECLARE_TEMPORARY, "t", "exclusive", true).publish("t", 1).isAllowed();
+    queue()
+        .then(Verb.DECLARE_TEMPORARY, "t", "autoDelete", true)
+        .publish("t", 1)
+        .ack("t")
+        .breaks(NOTHING_UNASKED);
+  }
+
+  @Test
+  void aRestoredMessageKeepsItsOwnTimeToLive() {
+    IntFunction<Planted> purged =
+        ms -> queue(lettersTo("sink")).publish("q", 1, "expiration", ms).then(Verb.PURGE, "q");
+
+    purged.apply(500).isAllowed();
+    purged.apply(60_000).breaks(NOTHING_UNASKED);
+  }
+
+  @Test
+  void aStreamIsReadFromItsSalvage() {
+    queue("x-queue-type", "stream")
+        .publish("q", 1)
+        .then(Verb.DELETE, "q")
+        .add(Action.of(Verb.READ, Salvage.queueFor("q")), List.of(0))
+        .isAllowed();
+  }
+
+  @Test
+  void aRepetitionInTheTrashIsNoBreachButAStrangerIs() {
+    queue().publish("q", 1).ack("q", 0).salvage("q", 0).isAllowed();
+    queue().publish("q", 1).ack("q", 0).salvage("sink", 0).isForbidden();
+    queue().then(Verb.STRANDED, "q", "entry", "0-1").breaks(EXACT_RESTORE);
+  }
+
   private static Planted removed(Verb removal) {
     return queue().publish("q", 2).peek("q", 0, 1).then(removal, "q");
   }
@@ -512,13 +700,17 @@ class JudgeTest {
 
   @ParameterizedTest
   @CsvSource({"PURGE", "DELETE"})
-  void aRemovalExcusesUnlessItWasCertainlyUndone(Verb removal) {
-    removed(removal).but(Outcome.UNKNOWN).undo("q").isAllowed();
-    removed(removal).undo("q").but(Outcome.REFUSED).isAllowed();
+  void aRemovalExcusesOnlyWhatTheOperatorHasErased(Verb removal) {
+    removed(removal).but(Outcome.UNKNOWN).undo("q").isForbidden();
+    removed(removal).but(Outcome.UNKNOWN).undo("sink").ack("sink", 0).salvage("q", 1).isAllowed();
+    removed(removal).undo("q").but(Outcome.REFUSED).isForbidden();
+    removed(removal).undo("q").but(Outcome.REFUSED).then(Verb.YIELDED, "q").isAllowed();
+    removed(removal).undo("sink").salvage("q", 0, 1).breaks(EXACT_RESTORE);
+    removed(removal).then(Verb.DROP_TRASH, "q").isAllowed();
     removed(removal).undo("q").but(Outcome.UNKNOWN).undo("q").isForbidden();
     removed(removal).then(Verb.DROP_TRASH, "q").undo("q").isAllowed();
     removed(removal).undo("q").then(Verb.DROP_TRASH, "q").isForbidden();
-    removed(removal).undo("q").then(removal, "q").isAllowed();
+    removed(removal).undo("q").then(removal, "q").salvage("q", 0, 1).isAllowed();
     removed(removal).undo("q").then(removal, "q").undo("q").isForbidden();
     queue().policy("trash", false).publish("q", 1).then(removal, "q").undo("q").isAllowed();
     removed(removal).policy("trash", false).undo("q").isForbidden();

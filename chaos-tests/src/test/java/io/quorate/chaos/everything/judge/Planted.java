@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.chaos.everything.journal.Action;
 import io.quorate.chaos.everything.journal.Outcome;
+import io.quorate.chaos.everything.journal.Salvage;
 import io.quorate.chaos.everything.journal.Step;
 import io.quorate.chaos.everything.journal.Verb;
 import java.util.ArrayList;
@@ -111,6 +112,11 @@ final class Planted {
   /** Restores the trash of {@code q}. */
   Planted undo(String to) {
     return then(Verb.RESTORE, "q", "to", to);
+  }
+
+  /** The drain gets these messages out of the trash of a queue. */
+  Planted salvage(String queue, Integer... messages) {
+    return then(Verb.SALVAGE, queue).ack(Salvage.queueFor(queue), messages);
   }
 
   Planted backUp() {
