@@ -85,6 +85,22 @@ class BridgeAdministrationTest {
   }
 
   @Test
+  void theListAndTheMetricsCountWhatNoQueueTakes() throws Exception {
+    fill("strays", 3);
+    quorate.succeed(
+        "bridge set astray src-uri=amqp:// src-queue=strays dest-uri=amqp:// dest-exchange=amq.direct");
+    await("shovels/vhost/%2F/astray", "\"unroutable\":3");
+    assertThat(quorate.succeed("bridge list"))
+        .contains("FORWARDED UNROUTABLE", "/ shovel astray running 1 0 3")
+        .contains("no queue takes messages for the exchange 'amq.direct'");
+    ApiCalls metrics =
+        new ApiCalls("http://127.0.0.1:" + nodes.node(1).httpPort() + "/metrics", "");
+    assertThat(metrics.succeed("GET", "", ""))
+        .containsPattern("quorate_bridge_unroutable_messages.*astray.* 3");
+    quorate.succeed("bridge delete astray");
+  }
+
+  @Test
   void aShovelIsSetPausedResumedAndDeleted() throws Exception {
     fill("2024", 3);
     String status = "shovels/vhost/%2F/copy";
