@@ -52,9 +52,9 @@ public final class LimitSettings {
           "trash.retention",
           ValueTypes.duration(Duration.ZERO, Duration.ofDays(3650)),
           "24h",
-          "How long the trash keeps the messages of a purged or deleted queue. The trash takes at"
-              + " most a tenth of the disk, and yields before any alarm. 0s turns it off and"
-              + " empties it. Give all nodes the same value.");
+          "How long the trash keeps removed messages and deleted definitions. It uses the free"
+              + " space of the disk, and yields before any alarm. 0s turns it off and empties it."
+              + " Give all nodes the same value.");
 
   public static final Setting<Long> RECORDS_BYTES =
       GROUP.declare(

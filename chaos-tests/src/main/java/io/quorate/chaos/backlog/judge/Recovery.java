@@ -30,7 +30,8 @@ public record Recovery(
   private static final long LOG_BYTES = 7 * (16 << 20);
 
   /**
-   * The trash is emptied a twentieth of the file system before the alarm, which is a little more.
+   * A node empties its trash if it stays within a twentieth of the file system of its alarm, which
+   * is a little more.
    */
   private static final long TRASH_ROOM_BYTES = 96 << 20;
 

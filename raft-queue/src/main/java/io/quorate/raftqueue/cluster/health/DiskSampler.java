@@ -118,8 +118,10 @@ public final class DiskSampler implements AutoCloseable {
     }
     shards = measured;
     long nowMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
-    // The trash and the records of messages yield before the alarm.
-    long roomBytes = alarm.bytesUntilAlarm() + (alarm.isOn() ? 0 : yieldingBytes.getAsLong());
+    // The trash and the records of messages yield before the alarm. Entries that share a message
+    // each count it, so their sum can exceed the files.
+    long yielding = alarm.isOn() ? 0 : Math.min(yieldingBytes.getAsLong(), space.own());
+    long roomBytes = alarm.bytesUntilAlarm() + yielding;
     return new Sample(nowMs, roomBytes, alarm.isOn(), space, shards, caughtUp);
   }
 

@@ -37,10 +37,7 @@ final class TrashKeeper {
 
   /** What a choice depends on, beside the time. */
   private record Situation(
-      Map<Integer, List<TrashSummary>> own,
-      TrashRoom.Limit share,
-      TrashRoom.Limit disk,
-      TrashRoom.Limit heap) {}
+      Map<Integer, List<TrashSummary>> own, TrashRoom.Limit disk, TrashRoom.Limit heap) {}
 
   private final NodeParts node;
   private final TrashClient client;
@@ -48,6 +45,7 @@ final class TrashKeeper {
   private final AtomicLong yieldedMessages = new AtomicLong();
   private CompletableFuture<?> round = CompletableFuture.completedFuture(null);
   private long ticks;
+  private volatile long distinctBytes;
 
   /** The last one in which nothing had to leave. */
   private @Nullable Situation calm;
@@ -65,6 +63,22 @@ final class TrashKeeper {
   /** Adds up a figure of the entries on this node. */
   long sum(ToLongFunction<TrashSummary> figure) {
     return entries().stream().mapToLong(figure).sum();
+  }
+
+  /**
+   * What can yield on this node, without counting a message twice. The entries of a shard can share
+   * their messages, so only its largest one counts.
+   */
+  long distinctBytes() {
+    return distinctBytes;
+  }
+
+  private static long largestOf(List<TrashSummary> entries) {
+    return entries.stream()
+        .filter(entry -> !Part.isRestoring(entry))
+        .mapToLong(TrashSummary::getDiskBytes)
+        .max()
+        .orElse(0);
   }
 
   /** The entries on this node. */
@@ -86,7 +100,8 @@ final class TrashKeeper {
 
   void tick() {
     room.onTick(sum(TrashSummary::getDiskBytes));
-    Situation now = new Situation(ownEntries(), room.share(), room.disk(), room.heap());
+    Situation now = new Situation(ownEntries(), room.disk(), room.heap());
+    distinctBytes = now.own().values().stream().mapToLong(TrashKeeper::largestOf).sum();
     // A replica that sits out on a low disk does not learn of the entries that keep it there.
     if (round.isDone() && (room.isDiskLow() || !isCalm(now))) {
       round =
@@ -105,12 +120,7 @@ final class TrashKeeper {
   private Map<Eviction.Exit, List<Part>> choose(
       Map<Integer, List<TrashSummary>> lists, Situation now) {
     return Eviction.choose(
-        Part.of(lists),
-        node.clock().millis(),
-        node.retentionMs(),
-        now.share(),
-        now.disk(),
-        now.heap());
+        Part.of(lists), node.clock().millis(), node.retentionMs(), now.disk(), now.heap());
   }
 
   private CompletableFuture<Void> remove(Map<Eviction.Exit, List<Part>> leaving) {

@@ -24,7 +24,8 @@ public final class TrashRoom {
   private final LongSupplier memoryAlarmBytes;
   private final AtomicLongArray heldBytes = new AtomicLongArray(RETURN_TICKS);
   private final AtomicLong ticks = new AtomicLong();
-  private volatile long tenth = Long.MAX_VALUE;
+  private final AtomicLong criticalTicks = new AtomicLong();
+  private volatile long reserve = MAX_RESERVE_BYTES;
 
   /**
    * @param diskBytes the size of the disk; 0 if it is unknown
@@ -50,38 +51,50 @@ public final class TrashRoom {
     heldBytes.set(slot, held);
     long size = slot == 0 ? diskBytes.getAsLong() : 0;
     if (size > 0) {
-      tenth = size / 10;
+      reserve = Math.min(size / 10, MAX_RESERVE_BYTES);
     }
+    criticalTicks.set(isCritical(lackingBytes()) ? criticalTicks.get() + 1 : 0);
   }
 
   boolean isDiskLow() {
-    return bytesUntilAlarm.getAsLong() < reserve();
+    return lackingBytes() > 0;
   }
 
-  private long reserve() {
-    return Math.min(tenth, MAX_RESERVE_BYTES);
+  private long lackingBytes() {
+    return reserve - bytesUntilAlarm.getAsLong();
   }
 
-  /** What the trash may take, however much space is free. */
-  Limit share() {
-    return new Limit(tenth, "the trash may take only a tenth of the disk of node " + node);
+  private boolean isCritical(long lacking) {
+    return lacking > reserve / 2;
   }
 
-  /** The {@link #share}, or less if the alarm is near. */
+  /**
+   * Unlimited until the alarm is near, and then what the trash has had, less what is lacking. Other
+   * queues can share the files of an entry, so a lack that grows or lasts takes more.
+   */
   Limit disk() {
-    long lacking = reserve() - bytesUntilAlarm.getAsLong();
+    String reason = "node " + node + " is low on disk space";
+    long lacking = lackingBytes();
     if (lacking <= 0) {
-      return share();
+      return new Limit(Long.MAX_VALUE, reason);
+    } else if (criticalTicks.get() > RETURN_TICKS) {
+      return new Limit(0, reason);
     }
     long held = IntStream.range(0, RETURN_TICKS).mapToLong(heldBytes::get).max().orElse(0);
-    long left = lacking > reserve() / 2 ? 0 : Math.max(0, Math.min(tenth, held - lacking));
-    return new Limit(left, "node " + node + " is low on disk space");
+    return new Limit(Math.max(0, held - (isCritical(lacking) ? 2 * lacking : lacking)), reason);
   }
 
+  /**
+   * What is left until nine tenths of the alarm. The index of the entries counts as resident too,
+   * so the trash always has a sixteenth below that. Above, it keeps what would bring no relief.
+   */
   Limit heap() {
-    return residentBytes.getAsLong() > memoryAlarmBytes.getAsLong() / 10 * 9
-        ? new Limit(0, "node " + node + " is low on memory")
-        : new Limit(
-            memoryAlarmBytes.getAsLong() / 16, "the trash has used up its memory on node " + node);
+    long alarm = memoryAlarmBytes.getAsLong();
+    long left = alarm / 10 * 9 - residentBytes.getAsLong();
+    // Whole steps keep the limit from changing with each message.
+    long step = Math.max(1, alarm / 100);
+    return new Limit(
+        left < 0 ? alarm / 100 : Math.max(alarm / 16, left / step * step),
+        "node " + node + " is low on memory");
   }
 }

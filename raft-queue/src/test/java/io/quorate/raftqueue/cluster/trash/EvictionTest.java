@@ -15,6 +15,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class EvictionTest {
@@ -50,16 +51,11 @@ class EvictionTest {
   }
 
   private List<Part> evict(long expiredUpToMs, long disk, long heap) {
-    return evict(expiredUpToMs, disk, disk, heap);
-  }
-
-  private List<Part> evict(long expiredUpToMs, long share, long disk, long heap) {
     List<Part> leaving =
         Eviction.choose(
                 entries,
                 expiredUpToMs + RETENTION_MS,
                 RETENTION_MS,
-                new TrashRoom.Limit(share, "share"),
                 new TrashRoom.Limit(disk, "disk"),
                 new TrashRoom.Limit(heap, "heap"))
             .values()
@@ -101,15 +97,14 @@ class EvictionTest {
   }
 
   @Test
-  void aRestoreKeepsItsEntryOnALowDiskButNotBeyondTheShare() {
+  void aRestoreKeepsItsEntryOnALowDisk() {
     add(Cause.PURGED, 10);
     Part restoring = changeLast(record -> record.getRestoreBuilder().setTargetId(7));
     Part later = add(Cause.PURGED, 1);
     Part account = add(Cause.PURGED, 0);
 
-    assertThat(evict(0, 100, 0, PLENTY)).containsExactly(later);
-    assertThat(evict(0, 9, 0, PLENTY)).containsExactly(restoring);
-    assertThat(entries).containsExactly(account);
+    assertThat(evict(0, 0, PLENTY)).containsExactly(later);
+    assertThat(entries).containsExactly(restoring, account);
   }
 
   @Test
@@ -145,13 +140,16 @@ class EvictionTest {
   @ValueSource(longs = {1_000, PLENTY})
   void aProgramOfTheSameUserPushesOutOnlyItsOwnEntries(long disk) {
     Part purge = add(Cause.PURGED, 900);
+    createdMs = now;
     for (int minute = 0; minute < 20; minute++) {
       IntStream.range(0, 1_000).forEach(i -> add(Cause.DELETED, 20));
       Part latest = entries.get(entries.size() - 1);
 
       evict(0, disk, PLENTY);
 
-      assertThat(entries).contains(purge, latest).hasSizeLessThanOrEqualTo(Eviction.MAX_ENTRIES);
+      assertThat(entries)
+          .contains(purge, latest)
+          .hasSizeLessThanOrEqualTo(Eviction.MAX_RECURRING + 1);
     }
   }
 
@@ -167,13 +165,43 @@ class EvictionTest {
       lasting.add(add(Cause.DELETED, 1));
       createdMs = now;
       lasting.add(add(Cause.PURGED, 1));
-      IntStream.range(0, 50).forEach(i -> add(Cause.DELETED, 1));
+      IntStream.range(0, 60).forEach(i -> add(Cause.DELETED, 1));
       evict(0, PLENTY, PLENTY);
     }
 
-    assertThat(entries)
-        .containsAll(lasting)
-        .hasSize(lasting.size() + 50 * Eviction.MAX_TEMPORARY_ACTS);
+    assertThat(entries).containsAll(lasting).hasSize(lasting.size() + 60 * Eviction.RECENT_ACTS);
+  }
+
+  private Part deleteYoungQueue(String name) {
+    now += Eviction.ACT_MS;
+    createdMs = now;
+    add(Cause.DELETED, 1);
+    return changeLast(record -> record.getLabelBuilder().getQueueBuilder().setName(name));
+  }
+
+  @Test
+  void youngQueuesStayUntilAProgramHasDeletedVeryMany() {
+    Part byHand = deleteYoungQueue("orders");
+    Part first = deleteYoungQueue("job.0");
+    IntStream.range(2, Eviction.MAX_TEMPORARY).forEach(i -> deleteYoungQueue("job." + i));
+    assertThat(evict(0, PLENTY, PLENTY)).isEmpty();
+
+    deleteYoungQueue("job.a3f9");
+
+    assertThat(evict(0, PLENTY, PLENTY)).containsExactly(first);
+    assertThat(entries).contains(byHand);
+  }
+
+  @Test
+  void aScriptThatDeletesLastingQueuesIsNotBoundLikeAProgram() {
+    IntStream.range(0, 2 * Eviction.MAX_RECURRING).forEach(i -> add(Cause.DELETED, 1));
+    assertThat(evict(0, PLENTY, PLENTY)).isEmpty();
+
+    IntStream.rangeClosed(0, Eviction.MAX_RECURRING).forEach(i -> add(Cause.EXPIRED, 1));
+
+    assertThat(evict(0, PLENTY, PLENTY))
+        .isNotEmpty()
+        .allMatch(entry -> entry.label().getDisposal().getCause() == Cause.EXPIRED);
   }
 
   private void deleteVhost(int queues) {
@@ -206,20 +234,29 @@ class EvictionTest {
   }
 
   @Test
-  void theRoomEndsBeforeEachAlarm() {
-    AtomicLong untilAlarm = new AtomicLong(5_000);
-    AtomicLong resident = new AtomicLong();
-    TrashRoom room = new TrashRoom(1, () -> 10_000, untilAlarm::get, resident::get, () -> 1_600);
-    room.onTick(800);
-    assertThat(List.of(room.disk().bytes(), room.heap().bytes())).containsExactly(1_000L, 100L);
+  void theTrashGivesUpOnlyWhatTheDiskLacks() {
+    AtomicLong untilAlarm = new AtomicLong(1_000);
+    TrashRoom room = new TrashRoom(1, () -> 10_000, untilAlarm::get, () -> 0, () -> 1_600);
+    room.onTick(8_000);
+    assertThat(room.disk().bytes()).isEqualTo(PLENTY);
 
     untilAlarm.set(700);
-    assertThat(room.disk().bytes()).isEqualTo(500);
-    room.onTick(500);
-    assertThat(room.disk().bytes()).as("while the space returns").isEqualTo(500);
+    assertThat(room.disk().bytes()).isEqualTo(7_700);
+    room.onTick(7_700);
+    assertThat(room.disk().bytes()).as("while the space returns").isEqualTo(7_700);
 
-    untilAlarm.set(499);
-    resident.set(1_500);
-    assertThat(List.of(room.disk().bytes(), room.heap().bytes())).containsOnly(0L);
+    untilAlarm.set(400);
+    room.onTick(7_700);
+    assertThat(room.disk().bytes()).as("close to the alarm").isEqualTo(6_800);
+    IntStream.range(0, 20).forEach(tick -> room.onTick(6_800));
+    assertThat(room.disk().bytes()).as("if no space has returned").isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 1440", "800, 640", "1400, 100", "1500, 16"})
+  void theTrashHasTheMemoryThatQueuesLeave(long resident, long expected) {
+    TrashRoom room = new TrashRoom(1, () -> 10_000, () -> 5_000, () -> resident, () -> 1_600);
+
+    assertThat(room.heap().bytes()).isEqualTo(expected);
   }
 }

@@ -13,9 +13,11 @@ class RoomReportsTest {
 
   private final RoomReports rooms = new RoomReports();
 
+  /** The node has room for a tenth of its disk, and for 100 bytes of heap. */
   private void report(int node, long diskBytes, List<Integer> shards, TrashSummary... entries) {
-    TrashRoom room = new TrashRoom(node, () -> diskBytes, () -> diskBytes, () -> 0, () -> 1_600);
-    room.onTick(0);
+    TrashRoom room =
+        new TrashRoom(node, () -> diskBytes, () -> diskBytes / 10 - 1, () -> 1_400, () -> 1_600);
+    room.onTick(diskBytes / 10 + 1);
     rooms.put(node, RoomReports.describe(room, shards, List.of(entries)));
   }
 
@@ -27,9 +29,9 @@ class RoomReportsTest {
 
     assertThat(rooms.whyNoRoom(List.of(first, new Size(2, 9_000, 0)))).isNull();
     assertThat(rooms.whyNoRoom(List.of(first, new Size(1, 1, 0))))
-        .isEqualTo("the trash may take only a tenth of the disk of node 2");
+        .isEqualTo("node 2 is low on disk space");
     assertThat(rooms.whyNoRoom(List.of(first, new Size(2, 0, 1))))
-        .isEqualTo("the trash has used up its memory on node 1");
+        .isEqualTo("node 1 is low on memory");
   }
 
   @Test
@@ -41,8 +43,7 @@ class RoomReportsTest {
 
     assertThat(rooms.whyNoRoom(List.of(new Size(0, 600, 60)))).isNull();
     assertThat(rooms.whyNoRoom(List.of(new Size(0, 601, 60))))
-        .isEqualTo("the trash may take only a tenth of the disk of node 1");
-    assertThat(rooms.whyNoRoom(List.of(new Size(0, 600, 61))))
-        .isEqualTo("the trash has used up its memory on node 1");
+        .isEqualTo("node 1 is low on disk space");
+    assertThat(rooms.whyNoRoom(List.of(new Size(0, 600, 61)))).isEqualTo("node 1 is low on memory");
   }
 }
