@@ -121,9 +121,9 @@ const quotaText = ({ max_bytes, used_bytes }: Vhost) => (max_bytes === undefined
 function VhostDeletion({ vhost, onClose }: { vhost: string; onClose: () => void }) {
   const queues = useFigures<Page<unknown>>(`queues/${path(vhost)}?page=1&page_size=1&columns=name`).value
   const remove = async () => {
-    const { entries, obstacle } = await call<{ entries: string[]; obstacle: string }>('DELETE', `vhosts/${path(vhost)}?offer-undo=true`)
-    const text = `Deleted virtual host ${vhost}. Only its queues with messages can return. If you have an export of its definitions, import it first, so that their bindings return too.`
-    offerUndo(text, entries.map((entry) => ({ entry, obstacle })))
+    const { entry, entries, obstacle } = await call<{ entry: string; entries: string[]; obstacle: string }>('DELETE', `vhosts/${path(vhost)}?offer-undo=true`)
+    const text = `Deleted virtual host ${vhost}.${entry ? '' : ' Only its queues with messages can return. If you have an export of its definitions, import it first, so that their bindings return too.'}`
+    offerUndo(text, [entry, ...entries].map((id) => ({ entry: id, obstacle })), entry !== '')
   }
   return (
     <Question title={`Delete virtual host ${vhost}?`} submit="Delete" action={remove} onClose={onClose}>

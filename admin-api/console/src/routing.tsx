@@ -6,6 +6,7 @@ import { Publish } from './messages'
 import { Choice, Dialog, Form, Lines, Problem, Question, Section, Table, Text } from './parts'
 import type { Binding } from './queue'
 import { link, mapLink, setParameter, useRoute } from './route'
+import { type Removed, offerUndo } from './undo'
 
 interface Exchange {
   name: string
@@ -65,6 +66,10 @@ export function Routing() {
       setParameter('exchange', chosen)
     }
   }
+  const remove = async () => {
+    offerUndo(`Deleted exchange ${exchange}.`, [await call<Removed>('DELETE', `${one}?offer-undo=true`)])
+    setParameter('exchange', '')
+  }
   return (
     <>
       <header>
@@ -115,8 +120,8 @@ export function Routing() {
       {vhost && <ExchangeFlows vhost={vhost} name={exchange} />}
       {dialog === 'new' && <NewExchange vhost={vhost} onClose={close} />}
       {dialog === 'delete' && (
-        <Question title={`Delete exchange ${exchange}?`} submit="Delete" action={() => call('DELETE', one).then(() => setParameter('exchange', ''))} onClose={close}>
-          {plural(bindings.value?.length ?? 0, 'binding')} of it {bindings.value?.length === 1 ? 'is' : 'are'} lost, and programs can no longer publish there.
+        <Question title={`Delete exchange ${exchange}?`} submit="Delete" action={remove} onClose={close}>
+          {plural(bindings.value?.length ?? 0, 'binding')} of it {bindings.value?.length === 1 ? 'is' : 'are'} removed, and programs can no longer publish there.
         </Question>
       )}
     </>

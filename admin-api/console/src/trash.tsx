@@ -1,11 +1,13 @@
 import { useState } from 'preact/hooks'
-import { call, useFigures } from './api'
+import { call, forEach, useFigures } from './api'
 import { bytes, count, moment, plural, settingLines } from './format'
 import { Choice, Dialog, Form, Problem, Question, Table, Text } from './parts'
 import { link } from './route'
 
 export interface Entry {
   id: string
+  kind: 'queue' | 'exchange' | 'vhost'
+  name: string
   vhost: string
   vhost_deleted: boolean
   queue: string
@@ -27,23 +29,38 @@ export interface Entry {
   note: string
   arguments: Record<string, unknown>
   bindings: unknown[]
+  contents: string[]
 }
+
+/** So many of the definitions in an entry are named. */
+const NAMED = 20
 
 export const TRASH = 'quorate/v1/trash'
 
 const CAUSES: Record<string, string> = { purged: 'Purged', deleted: 'Deleted', expired: 'Expired', auto_deleted: 'Auto-deleted', vhost_deleted: 'Deleted with its virtual host', messages_deleted: 'Messages deleted' }
 
-/** Begins a restore, which waits for that of the entry `after`. Returns a sentence if bindings could not return. */
+/** Begins a restore, which waits for that of the entry `after`. Returns a sentence if definitions could not return. */
 export async function restore(id: string, to = '', after = '') {
   const begun = await call<{ entry: Entry; bindings_skipped: number; reasons: string[] }>('POST', `${TRASH}/${id}/restore`, { to, after })
-  return begun.bindings_skipped === 0 ? '' : `${plural(begun.bindings_skipped, 'binding')} of ${begun.entry.target} could not return: ${begun.reasons.join('; ')}.`
+  const skipped = begun.bindings_skipped === 0 ? 'A part' : plural(begun.bindings_skipped, 'binding')
+  return begun.reasons.length === 0 ? '' : `${skipped} of ${begun.entry.target || begun.entry.name} could not return: ${begun.reasons.join('; ')}.`
 }
+
+/** Restores the entries of one removal. If the first is a virtual host, the others must not return without it. */
+export async function restoreAll(ids: string[], hasVhost: boolean) {
+  const texts = hasVhost ? [await restore(ids[0])] : []
+  // one after another, because the first may create the virtual host and grant the permissions that the others need
+  await forEach(ids.slice(texts.length), (id) => `Entry ${id}`, async (id) => texts.push(await restore(id)), 1)
+  return texts.filter(Boolean)
+}
+
+const KINDS = { queue: 'queue', exchange: 'exchange', vhost: 'virtual host' }
 
 function Happening({ entry }: { entry: Entry }) {
   const [first, last] = [moment(entry.time_ms / 1000), moment(entry.last_ms / 1000)]
   return (
     <span class="happening">
-      {CAUSES[entry.cause] ?? `Removed because ${entry.reason}`}
+      {entry.kind === 'vhost' ? CAUSES.deleted : CAUSES[entry.cause] ?? `Removed because ${entry.reason}`}
       {typeof entry.user === 'string' && <> by <bdi>{entry.user || 'the operator'}</bdi></>}, {first === last ? first : `from ${first} to ${last}`}
     </span>
   )
@@ -58,7 +75,7 @@ function State({ entry }: { entry: Entry }) {
     case 'restoring':
       return <>{count(entry.restored)} restored into {target} so far{note}</>
     case 'restored':
-      return <>Restored into {target}</>
+      return entry.messages > 0 ? <>Restored into {target}</> : <>Restored{entry.target !== entry.name && <> as {target}</>}</>
     case 'yielded':
       return <>Removed to make room{note}</>
   }
@@ -104,6 +121,37 @@ function Restoration({ entry, ofQueue, onClose }: { entry: Entry; ofQueue: Entry
   )
 }
 
+/** An entry without messages. Those of a virtual host are in further entries, which return with it. */
+function DefinitionRestoration({ entry, all, onClose }: { entry: Entry; all: Entry[]; onClose: (warning?: string) => void }) {
+  const details = useFigures<Entry>(`${TRASH}/${entry.id}`, 60_000).value
+  const [to, setTo] = useState('')
+  const isVhost = entry.kind === 'vhost'
+  const messages = all.filter((one) => isVhost && one.cause === 'vhost_deleted' && one.vhost === entry.vhost && one.time_ms === entry.time_ms && one.remaining > 0)
+  const run = async () => onClose(isVhost ? (await restoreAll([entry, ...messages].map((one) => one.id), true))[0] : await restore(entry.id, to))
+  const settings = settingLines(details?.arguments ?? {}).replaceAll('\n', ', ')
+  const contents = details?.contents ?? []
+  return (
+    <Dialog title={`Restore ${KINDS[entry.kind]} ${entry.name}`} onClose={onClose}>
+      <p class="quiet">It had {details ? plural(details.bindings.length, 'binding') : '…'}{settings && ` and the arguments ${settings}`}{messages.length > 0 && ` and ${remainingOf(messages)}`}.</p>
+      {contents.length > 0 && <p class="quiet">These return with it: {contents.slice(0, NAMED).join(', ')}{contents.length > NAMED && ` and ${count(contents.length - NAMED)} more`}.</p>}
+      <Form action={run} submit="Restore" onCancel={onClose}>
+        {entry.kind === 'queue' && <Text label="Another name" value={to} onValue={setTo} hint="Leave it empty for the old name." />}
+      </Form>
+    </Dialog>
+  )
+}
+
+function Name({ entry }: { entry: Entry }) {
+  const hasPlace = entry.kind !== 'vhost' && (entry.vhost !== '/' || entry.vhost_deleted)
+  return (
+    <>
+      <bdi>{entry.name}</bdi>
+      {entry.kind !== 'queue' && <span class="quiet"> ({KINDS[entry.kind]})</span>}
+      {hasPlace && <span class="quiet"> in {entry.vhost_deleted && 'the deleted '}<bdi>{entry.vhost}</bdi></span>}
+    </>
+  )
+}
+
 /** What purges, deletions and the broker have removed. */
 export function Trash() {
   const trash = useFigures<{ entries: Entry[]; silent_shards: number[] }>(TRASH)
@@ -121,36 +169,37 @@ export function Trash() {
   return (
     <>
       <header><h1>Trash</h1></header>
-      <Text label="Filter by queue" value={filter} onValue={setFilter} />
+      <Text label="Filter by name" value={filter} onValue={setFilter} />
       <Problem error={trash.error} />
       {warning && <p class="problem" role="alert">{warning}</p>}
       {silent.length > 0 && <p class="problem">Entries may be missing, because these shards have not answered: {silent.join(', ')}.</p>}
       <Table<Entry>
         label="Trash"
-        items={trash.value?.entries.filter((one) => one.queue.includes(filter))}
+        items={trash.value?.entries.filter((one) => one.name.includes(filter))}
         keyOf={(one) => one.id}
-        empty={filter ? 'No entries match the filter.' : 'Empty. The messages of a purged or deleted queue wait here, and those that the broker has had to remove, so that you can restore them.'}
+        empty={filter ? 'No entries match the filter.' : 'Empty. Deleted queues, exchanges and virtual hosts wait here, with purged messages and those that the broker has had to remove, so that you can restore them.'}
         columns={[
-          { name: 'Queue', cell: (one) => <><bdi>{one.queue}</bdi>{(one.vhost !== '/' || one.vhost_deleted) && <span class="quiet"> in {one.vhost_deleted && 'the deleted '}<bdi>{one.vhost}</bdi></span>}</> },
+          { name: 'Name', cell: (one) => <Name entry={one} /> },
           { name: 'Messages', number: true, wide: true, cell: (one) => count(one.messages) },
           { name: 'Size', number: true, wide: true, cell: (one) => (one.remaining > 0 ? bytes(one.bytes) : '–') },
           { name: 'What happened', wide: true, cell: (one) => <Happening entry={one} /> },
           { name: 'State', cell: (one) => <State entry={one} /> },
           {
             name: '',
-            cell: (one) => one.remaining > 0 && (
+            cell: (one) => (one.remaining > 0 || (one.messages === 0 && one.state === 'kept')) && (
               <div class="actions">
-                <button type="button" onClick={() => setRestored(one)}>Restore …<span class="hidden"> {one.queue}</span></button>
-                <button type="button" onClick={() => setDropped(one)}>Drop …<span class="hidden"> {one.queue}</span></button>
+                <button type="button" onClick={() => setRestored(one)}>Restore …<span class="hidden"> {one.name}</span></button>
+                <button type="button" onClick={() => setDropped(one)}>Drop …<span class="hidden"> {one.name}</span></button>
               </div>
             ),
           },
         ]}
       />
-      {restored && <Restoration entry={restored} ofQueue={keptOfQueue(restored, trash.value?.entries ?? [])} onClose={close} />}
+      {restored?.messages === 0 && <DefinitionRestoration entry={restored} all={trash.value?.entries ?? []} onClose={close} />}
+      {restored && restored.messages > 0 && <Restoration entry={restored} ofQueue={keptOfQueue(restored, trash.value?.entries ?? [])} onClose={close} />}
       {dropped && (
-        <Question title={`Drop the entry of ${dropped.queue}?`} submit="Drop for ever" action={() => call('DELETE', `${TRASH}/${dropped.id}`)} onClose={close}>
-          This removes <strong>{plural(dropped.remaining, 'message')}</strong> for ever.
+        <Question title={`Drop the entry of ${dropped.name}?`} submit="Drop for ever" action={() => call('DELETE', `${TRASH}/${dropped.id}`)} onClose={close}>
+          This removes <strong>{dropped.messages > 0 ? plural(dropped.remaining, 'message') : `the definitions of the ${KINDS[dropped.kind]}`}</strong> for ever.
         </Question>
       )}
     </>

@@ -1,9 +1,9 @@
 import { useEffect, useState } from 'preact/hooks'
-import { forEach, useFigures } from './api'
+import { useFigures } from './api'
 import { count, plural } from './format'
 import { Form, Problem } from './parts'
 import { link } from './route'
-import { type Entry, TRASH, restore } from './trash'
+import { type Entry, TRASH, restoreAll } from './trash'
 
 /** The answer to a purge or a deletion: its entry in the trash, or why it has none. */
 export interface Removed {
@@ -14,16 +14,18 @@ export interface Removed {
 interface Offer {
   text: string
   ids: string[]
+  /** The first entry is a virtual host. */
+  hasVhost: boolean
   obstacle?: string
 }
 
 let show: (offer?: Offer) => void = () => {}
 
 /** The offer outlasts the screen that has made it, because a deletion leaves the page of its queue. */
-export function offerUndo(text: string, removed: Removed[]) {
+export function offerUndo(text: string, removed: Removed[], hasVhost = false) {
   const ids = removed.map((one) => one.entry).filter(Boolean)
   const obstacle = removed.find((one) => one.obstacle)?.obstacle
-  show(ids.length > 0 || obstacle ? { text, ids, obstacle } : undefined)
+  show(ids.length > 0 || obstacle ? { text, ids, hasVhost, obstacle } : undefined)
 }
 
 function Progress({ ids }: { ids: string[] }) {
@@ -33,11 +35,12 @@ function Progress({ ids }: { ids: string[] }) {
   const hasEnded = entries?.every((one) => one.state !== 'restoring') ?? false
   useEffect(() => setOver(hasEnded), [hasEnded])
   const sum = (figure: 'messages' | 'restored') => (entries ?? []).reduce((total, one) => total + one[figure], 0)
+  const messages = sum('messages') > 0 ? ` ${count(sum('restored'))} of ${plural(sum('messages'), 'message')}` : ''
   const note = entries?.find((one) => one.note)?.note
   return (
     <>
-      <span>{entries ? `Restored ${count(sum('restored'))} of ${plural(sum('messages'), 'message')}${hasEnded ? '.' : ' …'}` : 'Restoring …'}</span>
-      {entries && entries.length < ids.length && <span class="problem">The trash no longer has the messages of {plural(ids.length - entries.length, 'queue')}.</span>}
+      <span>{entries ? `Restored${messages}${hasEnded ? '.' : ' …'}` : 'Restoring …'}</span>
+      {entries && entries.length < ids.length && <span class="problem">The trash no longer has {count(ids.length - entries.length)} of its entries.</span>}
       {note && <span class="problem">The rest has not returned, because {note}.</span>}
       <Problem error={error} />
     </>
@@ -51,12 +54,7 @@ function Undo({ offer }: { offer: Offer }) {
   const yielded = new Map((trash?.entries ?? []).filter((one) => one.state === 'yielded').map((one) => [one.id, one.note] as const))
   const ids = offer.ids.filter((id) => !yielded.has(id))
   const obstacle = offer.obstacle ?? offer.ids.map((id) => yielded.get(id)).find(Boolean)
-  const undo = async () => {
-    const texts: string[] = []
-    // one after another, because the first may create the virtual host and grant the permissions that the others need
-    await forEach(ids, (id) => `Entry ${id}`, async (id) => texts.push(await restore(id)), 1)
-    setWarnings(texts.filter(Boolean))
-  }
+  const undo = async () => setWarnings(await restoreAll(ids, offer.hasVhost))
   if (warnings) {
     return <><Progress ids={offer.ids} />{warnings.length > 0 && <span class="problem">{warnings.slice(0, 3).join(' ')}</span>}</>
   }

@@ -511,8 +511,8 @@ await button('Delete').click()
 await button('Undo').waitFor()
 // the offer follows the trash; the real one is too large to fill, so only its replies say that entries have yielded
 const kept = await api('GET', `quorate/v1/trash?vhost=${shop}`)
-for (const [prefix, part, offers] of [['cart.1', 'A part of this', 1], ['cart.', 'This', 0]]) {
-  const entries = kept.entries.map((one) => (one.queue.startsWith(prefix) ? { ...one, state: 'yielded', note: 'room is short' } : one))
+for (const [prefix, part, offers] of [['cart.1', 'A part of this', 1], ['c', 'This', 0]]) {
+  const entries = kept.entries.map((one) => (one.name.startsWith(prefix) ? { ...one, state: 'yielded', note: 'room is short' } : one))
   await page.route('**/api/quorate/v1/trash', (route) => route.fulfill({ json: { ...kept, entries } }))
   await text(`${part} cannot be undone, because room is short.`)
   assert.equal(await button('Undo').count(), offers)
@@ -521,6 +521,19 @@ await page.unroute('**/api/quorate/v1/trash')
 await button('Undo').click()
 await text('Restored 8 of 8 messages.')
 await button('Dismiss').click()
+assert.equal((await api('GET', `queues/${shop}`)).length, 9, 'the empty queue has returned too')
+
+// ---- an exchange returns from the page of the trash
+await api('PUT', `exchanges/${shop}/events`, { type: 'topic' })
+await api('POST', `bindings/${shop}/e/events/q/cart.1`, { routing_key: 'a' })
+await api('DELETE', `exchanges/${shop}/events`)
+await open('Trash')
+await button('Restore … events').click()
+await text('It had 1 binding.')
+await check('restore of an exchange')
+await button('Restore').click()
+await button('Restore … events').waitFor({ state: 'detached' })
+assert.equal((await api('GET', `exchanges/${shop}/events/bindings/source`)).length, 1)
 await api('DELETE', `vhosts/${shop}?forever=true`)
 
 // ---- a long list has its rows where one scrolls to; many queues are deleted in one step

@@ -167,6 +167,11 @@ class ProtosTest {
       case "ByteString" -> ByteString.copyFromUtf8("x");
       case "RestoredDefinitions" ->
           RestoredDefinitions.newBuilder()
+              .setExchanges(1)
+              .setQueues(1)
+              .setPolicies(1)
+              .setParameters(1)
+              .setUsers(1)
               .setQueueDeclared(true)
               .setBindings(1)
               .setBindingsSkipped(1)

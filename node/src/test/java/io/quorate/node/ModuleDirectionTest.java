@@ -303,6 +303,8 @@ class ModuleDirectionTest {
                       "Consumers",
                       // This withholds a message only if the trash can take it.
                       "QueueTransformation",
+                      // This keeps deleted definitions only if all replicas of the catalog would.
+                      "TrashLabels",
                       // This chooses a retry rule by itself only if the catalog would accept it.
                       "DefinitionsReader",
                       // These raise the level, or hold a node back until it has risen.

@@ -102,7 +102,8 @@ class TrashTest extends ThreeNodeFixture {
     assertThat(api.succeed("GET", "definitions", "") + api.succeed("GET", "queues", ""))
         .doesNotContain("ranked");
     assertThat(quorate.succeed("trash restore ranked"))
-        .contains("2 of 2 messages into the new queue", "1 of 2 bindings", "no exchange 'gone'");
+        .contains("2 of 2 messages into the new queue", "2 of 2 bindings");
+    channel.exchangeDeclarePassive("gone");
     publish("amq.topic", "ranked.b", "new");
     GetResponse first = channel.basicGet("ranked", true);
     assertThat(first.getProps()).isEqualTo(urgent.build());
@@ -249,7 +250,7 @@ class TrashTest extends ThreeNodeFixture {
     String purged = quorate.succeed("queue purge " + queue);
     channel.queueDelete(queue);
 
-    assertThat(entries(queue)).hasSize(2);
+    assertThat(entries(queue)).as("two purges, and the empty queue").hasSize(3);
     assertThat(runPrintedCommand(purged)).contains("3,000 of 3,000");
     assertThat(drain(queue)).isEqualTo(numbers(3_000));
     assertThat(api.succeed("GET", "queues/%2F/" + queue, "")).contains("\"x-max-length\":5000");
@@ -432,7 +433,7 @@ class TrashTest extends ThreeNodeFixture {
 
     quorate.succeed("vhost delete shop");
     assertThat(runPrintedCommand(deleted))
-        .contains("new queue carts", "new queue bills", "quorate user grant");
+        .contains("restored vhost shop", "into queue carts", "into queue bills");
     assertThat(quorate.succeed("queue peek carts --vhost shop")).contains("item");
     quorate.succeed("vhost delete shop --forever");
     assertThat(entries("carts")).singleElement().asString().contains("\"state\":\"restored\"");

@@ -49,6 +49,7 @@ import io.quorate.raftqueue.api.stats.LocalConsumers;
 import io.quorate.raftqueue.api.stats.MessageCounts;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.api.trash.Trash;
+import io.quorate.raftqueue.catalog.DeletedDefinitions;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
@@ -442,6 +443,8 @@ public final class InMemoryCluster {
                   switch (method.getName()) {
                     case "whyNotKept", "whySinglesNotKept", "whyNoRoom" -> null;
                     case "unasked", "unaskedOf" -> List.of();
+                    case "definitions" ->
+                        new DeletedDefinitions(new LocalCatalog(queue -> {}), () -> 0, 0);
                     case "entriesOf" -> CompletableFuture.completedFuture(List.of());
                     case "list" ->
                         CompletableFuture.completedFuture(new Trash.Contents(List.of(), List.of()));

@@ -345,13 +345,17 @@ final class AccessServiceImpl implements Methods.Service {
             done ->
                 vhost == null || request.getPlan()
                     ? CompletableFuture.completedFuture(described)
-                    : Undo.findOfVhost(broker.trash(), vhost, call.statsMs())
+                    : Undo.findOfVhost(broker.trash(), vhost, request.getForever(), call.statsMs())
                         .thenApply(undo -> withUndo(described.toBuilder(), undo)));
   }
 
   private static DeleteVhostResponse withUndo(
       DeleteVhostResponse.Builder response, Undo.VhostUndo undo) {
-    return response.setTrashEntries(undo.entries().size()).setUndoObstacle(undo.obstacle()).build();
+    return response
+        .setUndoEntry(undo.entry())
+        .setTrashEntries(undo.entries().size())
+        .setUndoObstacle(undo.obstacle())
+        .build();
   }
 
   private CompletableFuture<DeleteVhostResponse> describe(DeleteVhostRequest request, Call call) {

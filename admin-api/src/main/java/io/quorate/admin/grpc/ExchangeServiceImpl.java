@@ -5,6 +5,7 @@ import io.quorate.admin.Structs;
 import io.quorate.admin.grpc.Replies.Call;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.service.trash.Undo;
 import io.quorate.admin.v1.AddBindingRequest;
 import io.quorate.admin.v1.Binding;
 import io.quorate.admin.v1.DeclareExchangeRequest;
@@ -113,7 +114,19 @@ final class ExchangeServiceImpl implements Methods.Service {
     VhostOperations operations = operations(call, vhost, request.getPlan());
     return read(call, vhost, (catalog, vhosts) -> describe(catalog, vhost, name))
         .thenCompose(
-            response -> operations.deleteExchange(name, false).thenApply(done -> response));
+            response -> {
+              ExchangeDefinition kept =
+                  request.getForever() ? null : broker.catalog().exchange(vhost, name);
+              return operations
+                  .deleteExchange(name, false, request.getForever())
+                  .thenApply(done -> Undo.ofExchange(broker.trash(), kept, request.getPlan()))
+                  .thenApply(
+                      undo ->
+                          response.toBuilder()
+                              .setUndoEntry(undo.getEntry())
+                              .setUndoObstacle(undo.getObstacle())
+                              .build());
+            });
   }
 
   private static DeleteExchangeResponse describe(Catalog catalog, String vhost, String name) {

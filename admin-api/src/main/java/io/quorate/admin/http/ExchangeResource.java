@@ -1,8 +1,11 @@
 package io.quorate.admin.http;
 
 import io.quorate.admin.definitions.JsonItem;
+import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Traffic;
+import io.quorate.admin.service.trash.Undo;
+import io.quorate.admin.v1.UndoOffer;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.List;
@@ -75,8 +78,8 @@ final class ExchangeResource implements Routes.Resource {
         .created(this::declare);
     routes
         .delete(one, Operation.DELETE_EXCHANGE, "deletes an exchange")
-        .query("if-unused boolean")
-        .done(this::delete);
+        .query("if-unused boolean", TrashResource.FOREVER, TrashResource.OFFER_UNDO)
+        .reply(Map.of(204, Schema.NONE, 200, Schema.of(UndoOffer.class)), this::delete);
   }
 
   private CompletableFuture<List<ExchangeView>> list(Call call) {
@@ -155,14 +158,21 @@ final class ExchangeResource implements Routes.Resource {
                 body.item("arguments").table()));
   }
 
-  private CompletableFuture<?> delete(Call call) {
+  /** Replies as RabbitMQ does, unless the caller asks how to undo the deletion. */
+  private CompletableFuture<Reply> delete(Call call) {
+    boolean isForever = call.flag("forever");
+    ExchangeDefinition kept =
+        isForever ? null : call.catalog().exchange(call.vhost(), call.exchange("exchange"));
     return call.operations()
-        .deleteExchange(call.exchange("exchange"), call.flag("if-unused"))
-        .thenAccept(
+        .deleteExchange(call.exchange("exchange"), call.flag("if-unused"), isForever)
+        .thenApply(
             existed -> {
               if (!existed) {
                 throw HttpError.notFound(NOT_FOUND);
               }
+              return call.flag("offer-undo")
+                  ? Reply.ok(Undo.ofExchange(call.services().broker().trash(), kept, false))
+                  : Reply.NO_CONTENT;
             });
   }
 }

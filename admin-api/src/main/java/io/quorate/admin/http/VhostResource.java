@@ -163,7 +163,8 @@ record VhostResource(Services services) implements Routes.Resource {
     if (!call.flag("offer-undo")) {
       return CompletableFuture.completedFuture(Reply.NO_CONTENT);
     }
-    return Undo.findOfVhost(services.broker().trash(), deleted, call.statsMs())
+    return Undo.findOfVhost(
+            services.broker().trash(), deleted, call.flag("forever"), call.statsMs())
         .thenApply(Reply::ok);
   }
 

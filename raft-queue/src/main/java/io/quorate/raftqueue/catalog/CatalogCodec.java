@@ -119,6 +119,12 @@ public final class CatalogCodec {
       operation.getDeleteQueueBuilder().setQueueId(c.id()).setIsOfRemnant(true);
     } else if (change instanceof CatalogChange.ForgetTombstones c) {
       operation.getForgetTombstonesBuilder().addAllQueueIds(c.ids());
+    } else if (change instanceof CatalogChange.RestoreVhost c) {
+      operation.setRestoreVhost(c.number());
+    } else if (change instanceof CatalogChange.MarkRestored c) {
+      operation.getMarkRestoredBuilder().setNumber(c.number()).setName(c.name());
+    } else if (change instanceof CatalogChange.DropDefinitions c) {
+      operation.getDropDefinitionsBuilder().addAllNumbers(c.numbers());
     } else if (change instanceof Bind c) {
       operation.setBind(DefinitionCodec.encode(c.binding()));
     } else if (change instanceof Unbind c) {
@@ -200,6 +206,12 @@ public final class CatalogCodec {
       }
       case FORGET_TOMBSTONES ->
           new CatalogChange.ForgetTombstones(operation.getForgetTombstones().getQueueIdsList());
+      case RESTORE_VHOST -> new CatalogChange.RestoreVhost(operation.getRestoreVhost());
+      case MARK_RESTORED ->
+          new CatalogChange.MarkRestored(
+              operation.getMarkRestored().getNumber(), operation.getMarkRestored().getName());
+      case DROP_DEFINITIONS ->
+          new CatalogChange.DropDefinitions(operation.getDropDefinitions().getNumbersList());
       case BIND -> DefinitionCodec.decode(operation.getBind()).toBind();
       case UNBIND -> DefinitionCodec.decode(operation.getUnbind()).toUnbind();
       case PUT_VHOST -> new PutVhost(DefinitionCodec.decode(operation.getPutVhost()));

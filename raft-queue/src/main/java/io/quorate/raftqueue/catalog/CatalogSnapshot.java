@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.catalog;
 
+import io.quorate.log.v1.DeletedDefinition;
 import io.quorate.log.v1.StoredMove;
 import io.quorate.log.v1.TrashLabel;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
@@ -45,7 +46,9 @@ public record CatalogSnapshot(
     List<StoredMove> moves,
     Membership membership,
     Map<List<String>, Long> deduplicationIds,
-    List<TrashLabel> tombstones) {
+    List<TrashLabel> tombstones,
+    long lastDeletedNumber,
+    List<DeletedDefinition> deleted) {
 
   long deduplicationId(ExchangeDefinition exchange) {
     return deduplicationIds.getOrDefault(List.of(exchange.vhost(), exchange.name()), 0L);
@@ -83,7 +86,9 @@ public record CatalogSnapshot(
         state.moves().capture(),
         state.membership(),
         ids,
-        List.copyOf(state.tombstones().all()));
+        List.copyOf(state.tombstones().all()),
+        state.trash().lastNumber(),
+        List.copyOf(state.trash().all()));
   }
 
   /** Writes the snapshot. The caller buffers, forces and closes the stream. */

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.catalog;
 
 import io.quorate.log.v1.TrashLabel;
+import io.quorate.log.v1.TrashVerdict;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogChange.Bind;
 import io.quorate.raftqueue.api.catalog.CatalogChange.ConnectionClosed;
@@ -66,6 +67,7 @@ final class CatalogState {
   private final Parameters parameters = new Parameters();
   private final MoveTable moves = new MoveTable();
   private final Tombstones tombstones = new Tombstones();
+  private final DefinitionTrash trash = new DefinitionTrash();
   private final Changes changes = new Changes();
   private volatile Policies policies = Policies.NONE;
   private volatile Membership membership = Membership.NONE;
@@ -116,6 +118,7 @@ final class CatalogState {
     snapshot.parameters().forEach(parameters::restore);
     moves.restore(snapshot.moves());
     snapshot.tombstones().forEach(tombstones::add);
+    trash.restore(snapshot.lastDeletedNumber(), snapshot.deleted());
     vhosts.values().forEach(this::setAlternates);
   }
 
@@ -130,15 +133,23 @@ final class CatalogState {
           "entry " + index + " comes after entry " + appliedIndex + " was applied");
     }
     appliedIndex = index;
-    List<TrashLabel> labels = Tombstones.of(change, verdict.trash(), this);
+    TrashVerdict kept = verdict.trash();
+    List<TrashLabel> labels = Tombstones.of(change, kept, this);
+    DeletionCapture capture = DeletionCapture.before(change, kept, this);
     CommandResult result = apply(change, verdict);
     if (result instanceof CommandResult.Accepted) {
       labels.forEach(tombstones::add);
+      if (capture != null) {
+        capture.finish();
+      } else if (kept != null && kept.getKeepsDefinitions()) {
+        kept.getErasedQueueIdsList().forEach(trash::removeQueue);
+      }
     }
     return result;
   }
 
-  private CommandResult apply(CatalogChange change, Verdict verdict) {
+  /** Applies a change within the current entry, and leaves nothing in the trash. */
+  CommandResult apply(CatalogChange change, Verdict verdict) {
     if (change instanceof DeclareExchange c) {
       return inVhost(c.exchange().vhost(), v -> declareExchange(v, c.exchange(), verdict));
     } else if (change instanceof DeleteExchange c) {
@@ -157,6 +168,14 @@ final class CatalogState {
       return deleteQueue(queue(c.id(), true), Vhost::removeQueue);
     } else if (change instanceof CatalogChange.ForgetTombstones c) {
       c.ids().forEach(tombstones::remove);
+      return CommandResult.DONE;
+    } else if (change instanceof CatalogChange.RestoreVhost c) {
+      return VhostRestore.apply(c.number(), this);
+    } else if (change instanceof CatalogChange.MarkRestored c) {
+      trash.markRestored(c.number(), c.name());
+      return CommandResult.DONE;
+    } else if (change instanceof CatalogChange.DropDefinitions c) {
+      c.numbers().forEach(trash::remove);
       return CommandResult.DONE;
     } else if (change instanceof Bind c) {
       return inVhost(
@@ -390,7 +409,14 @@ final class CatalogState {
     if (definition.revision() != revision) {
       return Refusals.changed("vhost", definition.name());
     }
-    VhostDefinition changed = definition.withId(id).withRevision(accessVersion + 1);
+    store(definition.withId(id));
+    return CommandResult.DONE;
+  }
+
+  /** Creates or replaces a virtual host, which gets the id of this definition. */
+  void store(VhostDefinition definition) {
+    Vhost existing = vhosts.get(definition.name());
+    VhostDefinition changed = definition.withRevision(accessVersion + 1);
     changes.note(existing == null ? null : existing.definition(), changed);
     if (existing == null) {
       addVhost(changed);
@@ -400,7 +426,6 @@ final class CatalogState {
       index(changed);
     }
     onAccessChanged(true);
-    return CommandResult.DONE;
   }
 
   private void addVhost(VhostDefinition definition) {
@@ -571,6 +596,10 @@ final class CatalogState {
 
   Tombstones tombstones() {
     return tombstones;
+  }
+
+  DefinitionTrash trash() {
+    return trash;
   }
 
   MoveTable moves() {

@@ -91,7 +91,8 @@ final class ChangeChecks {
     } else if (change instanceof CatalogChange.DeclareExchange c) {
       return catalog.exchange(c.exchange().vhost(), c.exchange().name()) == null;
     }
-    return change instanceof CatalogChange.Bind c && !catalog.isBound(c.binding());
+    return change instanceof CatalogChange.RestoreVhost
+        || (change instanceof CatalogChange.Bind c && !catalog.isBound(c.binding()));
   }
 
   /** See {@link LocalCatalog#check}. */

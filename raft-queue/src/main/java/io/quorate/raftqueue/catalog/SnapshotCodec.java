@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.catalog;
 
 import io.quorate.log.v1.CatalogRecord;
+import io.quorate.log.v1.DeletedDefinition;
 import io.quorate.log.v1.StoredMove;
 import io.quorate.log.v1.StoredNode;
 import io.quorate.log.v1.TrashLabel;
@@ -36,6 +37,7 @@ final class SnapshotCodec {
                     .setAppliedIndex(snapshot.appliedIndex())
                     .setLastQueueId(snapshot.lastQueueId())
                     .setAccessVersion(snapshot.accessVersion())
+                    .setLastDeletedNumber(snapshot.lastDeletedNumber())
                     .setMembership(DefinitionCodec.encode(snapshot.membership()))));
     for (VhostDefinition vhost :
         sorted(snapshot.vhosts(), Comparator.comparing(VhostDefinition::name))) {
@@ -81,6 +83,9 @@ final class SnapshotCodec {
     }
     for (TrashLabel label : snapshot.tombstones()) {
       writer.write(CatalogRecord.newBuilder().setTombstone(label));
+    }
+    for (DeletedDefinition deleted : snapshot.deleted()) {
+      writer.write(CatalogRecord.newBuilder().setDeleted(deleted));
     }
     writer.write(
         CatalogRecord.newBuilder()
@@ -133,6 +138,8 @@ final class SnapshotCodec {
             new ArrayList<>(),
             DefinitionCodec.decode(header.getMembership()),
             new HashMap<>(),
+            new ArrayList<>(),
+            header.getLastDeletedNumber(),
             new ArrayList<>());
     long records = 1;
     CatalogRecord record = next(in);
@@ -183,6 +190,7 @@ final class SnapshotCodec {
       case POLICY -> snapshot.policies().add(DefinitionCodec.decode(record.getPolicy()));
       case PARAMETER -> snapshot.parameters().add(Parameters.decode(record.getParameter()));
       case TOMBSTONE -> snapshot.tombstones().add(record.getTombstone());
+      case DELETED -> snapshot.deleted().add(record.getDeleted());
       case MOVE -> snapshot.moves().add(record.getMove());
       case HEADER, END, KIND_NOT_SET ->
           throw new IllegalArgumentException("unexpected record " + record.getKindCase());

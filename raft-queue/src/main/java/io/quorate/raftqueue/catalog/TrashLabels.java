@@ -5,12 +5,15 @@ import io.quorate.log.v1.Disposal;
 import io.quorate.log.v1.TrashLabel;
 import io.quorate.log.v1.TrashVerdict;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.Remnant;
 import io.quorate.raftqueue.api.catalog.SavedQueue;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.catalog.routing.QueueDestination;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +24,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a purge or a deletion leaves its messages in the trash. The node that requests it
+ * Decides whether a purge or a deletion leaves anything in the trash. The node that requests it
  * decides, because it knows the user, and no replica may apply an entry by a setting. Thread-safe.
  */
 public final class TrashLabels {
@@ -130,29 +133,77 @@ public final class TrashLabels {
                 state));
   }
 
-  /** Adds to the verdict on a deletion which of its queues go to the trash. */
+  /** Adds to the verdict on a deletion what of it goes to the trash. */
   public CatalogProposal complete(
       CatalogProposal proposal, CatalogChange change, @Nullable String user) {
     LongSupplier clock = clockMs;
-    if (clock == null
-        || !(change instanceof CatalogChange.Deletion deletion)
-        || deletion.isForever()) {
+    if (clock == null || !(change instanceof CatalogChange.Deletion deletion)) {
       return proposal;
     }
-    Disposal.Cause cause =
-        change instanceof CatalogChange.DeleteVhost
-            ? Disposal.Cause.VHOST_DELETED
-            : Disposal.Cause.DELETED;
+    TrashVerdict.Builder verdict = judge(deletion, user);
+    return verdict == null
+        ? proposal
+        : proposal.toBuilder()
+            .setVerdict(
+                proposal.getVerdict().toBuilder().setTrash(verdict.setTimeMs(clock.getAsLong())))
+            .build();
+  }
+
+  /** Null if the deletion does not concern the trash. */
+  private TrashVerdict.@Nullable Builder judge(
+      CatalogChange.Deletion deletion, @Nullable String user) {
+    boolean hasDefinitions = catalog.membership().level() >= Release.LEVEL_5;
     TrashVerdict.Builder verdict =
-        TrashVerdict.newBuilder().setDisposal(disposal(cause, user)).setTimeMs(clock.getAsLong());
-    for (QueueDestination queue : catalog.read(state -> Tombstones.deletedBy(change, state))) {
-      if (whyNotKept(queue.definition()) != null) {
-        verdict.addErasedQueueIds(queue.definition().ref().id());
-      }
+        TrashVerdict.newBuilder()
+            .setDisposal(disposal(Disposal.Cause.DELETED, user))
+            .setKeepsDefinitions(hasDefinitions);
+    if (deletion.isForever()) {
+      // The queue's leader may have deleted the definition first, without knowing of this wish.
+      return hasDefinitions && deletion instanceof CatalogChange.QueueDeletion c
+          ? verdict.addErasedQueueIds(c.id())
+          : null;
+    } else if (deletion instanceof CatalogChange.DeleteExchange c) {
+      ExchangeDefinition exchange = catalog.exchange(c.vhost(), c.name());
+      return hasDefinitions && (exchange == null || whyNotKept(exchange) == null) ? verdict : null;
     }
-    return proposal.toBuilder()
-        .setVerdict(proposal.getVerdict().toBuilder().setTrash(verdict))
-        .build();
+    List<QueueDefinition> queues =
+        catalog.read(
+            state ->
+                Tombstones.deletedBy(deletion, state).stream()
+                    .map(QueueDestination::definition)
+                    .toList());
+    queues.stream()
+        .filter(queue -> whyNotKept(queue) != null)
+        .forEach(queue -> verdict.addErasedQueueIds(queue.ref().id()));
+    if (deletion instanceof CatalogChange.DeleteVhost c) {
+      catalog.exchanges(c.vhost()).stream()
+          .filter(exchange -> hasDefinitions && isOff(catalog.policy(exchange)))
+          .forEach(exchange -> verdict.addErasedExchanges(exchange.name()));
+      return verdict.setDisposal(disposal(Disposal.Cause.VHOST_DELETED, user));
+    } else if (!hasDefinitions || queues.isEmpty() || !isMeantToLast(queues.get(0), user)) {
+      return verdict.clearKeepsDefinitions();
+    }
+    boolean hasExpired =
+        user == null && catalog.settings(queues.get(0)).expires() != QueueSettings.UNLIMITED;
+    return hasExpired ? verdict.setDisposal(disposal(Disposal.Cause.EXPIRED, null)) : verdict;
+  }
+
+  /** A queue that ends as its own declaration has asked is not missed while it is empty. */
+  private static boolean isMeantToLast(QueueDefinition queue, @Nullable String user) {
+    return queue.role() == QueueRole.ORDINARY
+        && (user != null || !(queue.autoDelete() || queue.arguments().containsKey("x-expires")));
+  }
+
+  /** Why a deleted exchange does not go to the trash; null if it does. */
+  public @Nullable String whyNotKept(ExchangeDefinition exchange) {
+    if (clockMs == null) {
+      return "the trash is off";
+    } else if (catalog.membership().level() < Release.LEVEL_5) {
+      return "the trash keeps exchanges only from feature level 5 on";
+    }
+    return isOff(catalog.policy(exchange))
+        ? "a policy turns the trash off for this exchange"
+        : null;
   }
 
   private static Disposal disposal(Disposal.Cause cause, @Nullable String user) {

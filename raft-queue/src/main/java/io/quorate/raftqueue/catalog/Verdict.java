@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *     apply knows which type the exchange has by then
  * @param extraQueues by how many queues a declaration may exceed the limit of its virtual host
  * @param isOfLevel1 whether a redeclaration must repeat all arguments that level 1 compares
- * @param trash null unless the change deletes queues whose messages go to the trash
+ * @param trash null unless the change is a deletion that concerns the trash
  */
 record Verdict(
     @Nullable Refused refusal,

@@ -268,7 +268,9 @@ class CatalogModelTest {
             s.moves(),
             s.membership(),
             s.deduplicationIds(),
-            s.tombstones()));
+            s.tombstones(),
+            s.lastDeletedNumber(),
+            s.deleted()));
   }
 
   static byte[] written(CatalogSnapshot snapshot) {

@@ -14,13 +14,12 @@ import io.quorate.raftqueue.api.catalog.SavedQueue;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
-import io.quorate.raftqueue.api.rights.AnswerPendingException;
 import io.quorate.raftqueue.api.rights.Permissions;
+import io.quorate.raftqueue.api.trash.DefinitionEntry;
+import io.quorate.raftqueue.api.trash.SavedDefinitions;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -32,18 +31,11 @@ final class TargetPreparation {
 
   record Prepared(QueueDefinition target, RestoredDefinitions definitions) {}
 
-  private static final int MAX_REASONS = 10;
-
-  /** So many bindings are requested together, so that they share entries of the log. */
-  private static final int BINDINGS_AT_ONCE = 100;
-
   private final Services services;
   private final SavedQueue saved;
   private final QueueDefinition old;
   private final String vhost;
   private final String name;
-  private final Set<String> reasons = new ConcurrentSkipListSet<>();
-  private final AtomicInteger bound = new AtomicInteger();
   private volatile UserDefinition user;
 
   /**
@@ -78,6 +70,13 @@ final class TargetPreparation {
                   queue -> bind(queue, existing == null), services.executor());
             },
             services.executor());
+  }
+
+  /** For a queue that was deleted empty, whose user needs no right to fill it. */
+  CompletableFuture<Prepared> runWithoutMessages() {
+    QueueDefinition existing = existing();
+    return (existing == null ? declare() : completedFuture(requireFit(existing)))
+        .thenComposeAsync(queue -> bind(queue, existing == null), services.executor());
   }
 
   private CompletableFuture<?> createVhost() {
@@ -146,48 +145,44 @@ final class TargetPreparation {
    * copy of each new message.
    */
   private CompletableFuture<Prepared> bind(QueueDefinition target, boolean isNew) {
-    RestoredDefinitions.Builder account = RestoredDefinitions.newBuilder().setQueueDeclared(isNew);
     QueueDefinition namesake = services.catalog().queue(vhost, old.name());
     if (namesake != null && (namesake.ref().id() == old.ref().id() || !name.equals(old.name()))) {
-      return completedFuture(new Prepared(target, account.build()));
+      return completedFuture(
+          new Prepared(target, RestoredDefinitions.newBuilder().setQueueDeclared(isNew).build()));
     }
-    List<BindingDefinition> all = saved.bindings();
-    if (all.size() < saved.bindingCount()) {
-      reasons.add("only the first %d bindings were kept".formatted(all.size()));
+    RestoreSteps steps = new RestoreSteps(services, user, vhost);
+    List<BindingDefinition> all = new ArrayList<>();
+    for (BindingDefinition one : saved.bindings()) {
+      all.add(
+          new BindingDefinition(
+              vhost, one.source(), true, name, one.routingKey(), one.arguments()));
     }
-    CompletableFuture<?> done = completedFuture(null);
-    for (int from = 0; from < all.size(); from += BINDINGS_AT_ONCE) {
-      List<BindingDefinition> some =
-          all.subList(from, Math.min(all.size(), from + BINDINGS_AT_ONCE));
-      done =
-          done.thenComposeAsync(
-              before ->
-                  CompletableFuture.allOf(
-                      some.stream().map(this::bind).toArray(CompletableFuture<?>[]::new)),
-              services.executor());
+    int lost = saved.bindingCount() - all.size();
+    if (lost > 0) {
+      steps.addReason("only the first %d bindings were kept".formatted(all.size()));
     }
-    return done.thenApply(
-        ended -> {
-          account.setBindings(bound.get()).setBindingsSkipped(saved.bindingCount() - bound.get());
-          reasons.stream().limit(MAX_REASONS).forEach(account::addReasons);
-          return new Prepared(target, account.build());
-        });
+    SavedDefinitions deleted = findDeletion();
+    CompletableFuture<?> sources = completedFuture(null);
+    if (deleted != null) {
+      sources = steps.declareExchanges(deleted.exchanges());
+      deleted.bindings().stream().filter(one -> !one.toQueue()).forEach(all::add);
+    }
+    return sources
+        .thenCompose(done -> steps.bind(all, List.of()))
+        .thenApply(
+            done ->
+                new Prepared(
+                    target, steps.account(all.size() + lost).setQueueDeclared(isNew).build()));
   }
 
-  private CompletableFuture<?> bind(BindingDefinition former) {
-    BindingDefinition binding =
-        new BindingDefinition(
-            vhost, former.source(), true, name, former.routingKey(), former.arguments());
-    return AnswerPendingException.repeat(() -> operations().bind(binding), services.executor())
-        .thenRun(bound::incrementAndGet)
-        .exceptionallyCompose(
-            failure -> {
-              if (RefusedException.cause(failure) instanceof RefusedException refusal
-                  && refusal.reason() != Reason.UNAVAILABLE) {
-                reasons.add(String.valueOf(refusal.getMessage()));
-                return completedFuture(null);
-              }
-              return CompletableFuture.failedFuture(failure);
-            });
+  /**
+   * It has the auto-delete exchanges that went with the queue. A backup can have the ids of another
+   * cluster, so the names count too.
+   */
+  private @Nullable SavedDefinitions findDeletion() {
+    DefinitionEntry entry = services.broker().trash().definitions().ofQueue(old.ref().id());
+    return entry != null && entry.vhost().equals(vhost) && entry.name().equals(old.name())
+        ? entry.contents().get()
+        : null;
   }
 }

@@ -4,6 +4,7 @@ import io.quorate.admin.service.Operation;
 import io.quorate.raftqueue.api.access.AuditLog;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.trash.DefinitionEntry;
 import io.quorate.raftqueue.api.trash.TrashEntry;
 
 /**
@@ -23,7 +24,32 @@ record TrashAudit(UserDefinition user) {
             .formatted(saved.name(), saved.vhost(), target.name()));
   }
 
+  void restored(DefinitionEntry entry) {
+    AuditLog.write(
+        "restore",
+        Operation.RESTORE_TRASH_ENTRY.action(),
+        "done",
+        user.name(),
+        "",
+        "restored: " + describe(entry));
+  }
+
+  private static String describe(DefinitionEntry entry) {
+    return "the definition of %s '%s'".formatted(entry.kind().label(), entry.name())
+        + (entry.kind() == DefinitionEntry.Kind.VHOST ? "" : " in vhost '" + entry.vhost() + "'");
+  }
+
+  void dropped(DefinitionEntry entry) {
+    writeDrop(describe(entry));
+  }
+
   void dropped(TrashEntry entry) {
+    writeDrop(
+        "%d messages of queue '%s' in vhost '%s'"
+            .formatted(entry.remaining(), entry.name(), entry.vhost()));
+  }
+
+  private void writeDrop(String what) {
     AuditLog.write(
         AuditLog.Topic.REMOVALS,
         "drop",
@@ -31,7 +57,6 @@ record TrashAudit(UserDefinition user) {
         "done",
         user.name(),
         "",
-        "dropped from the trash: %d messages of queue '%s' in vhost '%s'"
-            .formatted(entry.remaining(), entry.name(), entry.vhost()));
+        "dropped from the trash: " + what);
   }
 }

@@ -10,22 +10,33 @@ import io.quorate.admin.v1.DropTrashEntriesResponse;
 import io.quorate.admin.v1.RestoredDefinitions;
 import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.DropLimits;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.rights.AnswerPendingException;
+import io.quorate.raftqueue.api.rights.Permissions;
 import io.quorate.raftqueue.api.trash.Advice;
+import io.quorate.raftqueue.api.trash.DefinitionEntry;
 import io.quorate.raftqueue.api.trash.Trash;
 import io.quorate.raftqueue.api.trash.TrashEntry;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,12 +45,16 @@ import org.jspecify.annotations.Nullable;
  */
 public record TrashOperations(Services services, UserDefinition user) {
 
+  private static final long SHARD_WAIT_MS = 5_000;
+
   /**
    * The message {@code TrashEntry} of trash.proto. It is a record, because HTTP shows the values of
    * arguments that protobuf's {@code Struct} would change, such as large integers.
    */
   public record TrashEntryView(
       String id,
+      String kind,
+      String name,
       String vhost,
       boolean vhostDeleted,
       String queue,
@@ -59,7 +74,26 @@ public record TrashOperations(Services services, UserDefinition user) {
       String target,
       String note,
       Map<String, Object> arguments,
-      @Json.Only({"source", "routing_key", "arguments"}) List<BindingDefinition> bindings) {}
+      List<SavedBindingView> bindings,
+      List<String> contents) {}
+
+  public record SavedBindingView(
+      String vhost,
+      String source,
+      String destination,
+      boolean toExchange,
+      String routingKey,
+      Map<String, Object> arguments) {
+    static SavedBindingView of(BindingDefinition one) {
+      return new SavedBindingView(
+          one.vhost(),
+          one.source(),
+          one.destination(),
+          !one.toQueue(),
+          one.routingKey(),
+          one.arguments());
+    }
+  }
 
   public record TrashView(List<TrashEntryView> entries, List<Integer> silentShards) {}
 
@@ -71,6 +105,8 @@ public record TrashOperations(Services services, UserDefinition user) {
     Advice advice = Advice.of(entry.cause(), entry.newLimits());
     return new TrashEntryView(
         entry.id().toString(),
+        DefinitionEntry.Kind.QUEUE.label(),
+        entry.name(),
         entry.vhost(),
         isOfDeletedVhost(entry),
         entry.name(),
@@ -90,7 +126,8 @@ public record TrashOperations(Services services, UserDefinition user) {
         entry.target(),
         entry.note(),
         queue.arguments(),
-        entry.queue().bindings());
+        entry.queue().bindings().stream().map(SavedBindingView::of).toList(),
+        List.of());
   }
 
   private Trash trash() {
@@ -102,8 +139,21 @@ public record TrashOperations(Services services, UserDefinition user) {
     return present == null || present.id() != entry.vhostId();
   }
 
+  private DefinitionOperations definitions() {
+    return new DefinitionOperations(services, user);
+  }
+
+  /** Who may delete a virtual host may undo that, also without permissions in it. */
+  private boolean isUndoOfAdministrator(TrashEntry entry) {
+    return entry.cause() == TrashEntry.Cause.VHOST_DELETED && Right.ADMINISTRATOR.isOf(user);
+  }
+
+  private boolean needsPermissions(TrashEntry entry) {
+    return !isOfDeletedVhost(entry) && !isUndoOfAdministrator(entry);
+  }
+
   private boolean isVisible(TrashEntry entry) {
-    if (isOfDeletedVhost(entry)) {
+    if (!needsPermissions(entry)) {
       return Right.ADMINISTRATOR.isOf(user);
     }
     Access access =
@@ -118,7 +168,7 @@ public record TrashOperations(Services services, UserDefinition user) {
   private TrashEntry requireRight(TrashEntry entry) {
     if (!isVisible(entry)) {
       throw entry.id().notFound();
-    } else if (!isOfDeletedVhost(entry)) {
+    } else if (needsPermissions(entry)) {
       services.access(Right.asClient(user, entry.vhost()), entry.vhost()).readQueue(entry.name());
     }
     return entry;
@@ -126,7 +176,7 @@ public record TrashOperations(Services services, UserDefinition user) {
 
   /** The right to read lets a user empty a queue, but not a stream. */
   private TrashEntry requireRightToEmpty(TrashEntry entry) {
-    if (entry.queue().definition().isStream() && !isOfDeletedVhost(entry)) {
+    if (entry.queue().definition().isStream() && needsPermissions(entry)) {
       services.access(Right.asClient(user, entry.vhost()), entry.vhost()).deleteQueue(entry.name());
     }
     return entry;
@@ -134,18 +184,85 @@ public record TrashOperations(Services services, UserDefinition user) {
 
   /** An empty name stands for any. */
   public CompletableFuture<TrashView> list(String vhost, String queue, long waitMs) {
+    String ofVhost = vhost.isEmpty() ? null : vhost;
+    String ofName = queue.isEmpty() ? null : queue;
+    // They are read first, so that the shards' answers have the messages of each deleted queue.
+    List<DefinitionEntry> deleted = trash().definitions().list(ofVhost, ofName);
     return trash()
-        .list(vhost.isEmpty() ? null : vhost, queue.isEmpty() ? null : queue, waitMs)
-        .thenApplyAsync(
-            all ->
-                new TrashView(
-                    all.entries().stream().filter(this::isVisible).map(this::view).toList(),
-                    all.silentShards()),
+        .list(ofVhost, ofName, waitMs)
+        .thenApplyAsync(all -> merge(all, deleted), services.executor());
+  }
+
+  private TrashView merge(Trash.Contents all, List<DefinitionEntry> deleted) {
+    List<TrashEntryView> views =
+        new ArrayList<>(all.entries().stream().filter(this::isVisible).map(this::view).toList());
+    Map<Long, TrashEntry> withMessages = byDeletedQueue(all);
+    for (int i = deleted.size() - 1; i >= 0; i--) {
+      DefinitionEntry entry = deleted.get(i);
+      QueueRef queue = entry.queue();
+      boolean isAlone =
+          queue == null
+              || !(withMessages.containsKey(queue.id())
+                  || all.silentShards().contains(queue.shard()));
+      if (isAlone && definitions().isVisible(entry)) {
+        views.add(definitions().summarize(entry));
+      }
+    }
+    views.sort(Comparator.comparingLong(TrashEntryView::timeMs).reversed());
+    return new TrashView(views, all.silentShards());
+  }
+
+  /**
+   * The entries that stand for the definitions of their queues too, by the ids of these. One that
+   * has yielded restores nothing, so it does not.
+   */
+  private static Map<Long, TrashEntry> byDeletedQueue(Trash.Contents all) {
+    return all.entries().stream()
+        .filter(entry -> entry.cause().isDeletion() && entry.state() != TrashEntry.State.YIELDED)
+        .collect(
+            Collectors.toMap(
+                entry -> entry.queue().definition().ref().id(),
+                entry -> entry,
+                (latest, older) -> latest));
+  }
+
+  /** The id of a deleted queue's definition leads to the queue's messages, if it has left any. */
+  private <T> CompletableFuture<T> resolve(
+      String id,
+      Function<DefinitionEntry, CompletableFuture<T>> ofDefinition,
+      Function<String, CompletableFuture<T>> ofMessages) {
+    OptionalLong number = DefinitionEntry.parseId(id);
+    if (number.isEmpty()) {
+      return ofMessages.apply(id);
+    }
+    DefinitionEntry entry = definitions().get(number.getAsLong());
+    QueueRef queue = entry.queue();
+    if (queue == null) {
+      return completedFuture(entry).thenComposeAsync(ofDefinition, services.executor());
+    }
+    return trash()
+        .list(entry.vhost(), entry.name(), SHARD_WAIT_MS)
+        .thenComposeAsync(
+            all -> {
+              if (all.silentShards().contains(queue.shard())) {
+                throw new RefusedException(
+                    Reason.UNAVAILABLE,
+                    "shard %d has not answered, and may have messages of entry %s"
+                        .formatted(queue.shard(), id));
+              }
+              TrashEntry messages = byDeletedQueue(all).get(queue.id());
+              return messages == null || !isVisible(messages)
+                  ? ofDefinition.apply(entry)
+                  : ofMessages.apply(messages.id().toString());
+            },
             services.executor());
   }
 
   public CompletableFuture<TrashEntryView> show(String id) {
-    return get(id).thenApply(this::view);
+    return resolve(
+        id,
+        deleted -> completedFuture(definitions().show(deleted)),
+        ofMessages -> get(ofMessages).thenApply(this::view));
   }
 
   private CompletableFuture<TrashEntry> get(String id) {
@@ -159,9 +276,19 @@ public record TrashOperations(Services services, UserDefinition user) {
    * @param after an older entry whose restore has to end first; empty for none
    */
   public CompletableFuture<RestoreView> restore(String id, String to, String after) {
-    return after.isEmpty()
-        ? restoreAfter(id, to, null)
-        : get(after).thenCompose(older -> restoreAfter(id, to, older));
+    return resolve(
+        id,
+        deleted -> definitions().restore(deleted, to),
+        ofMessages ->
+            after.isEmpty() || DefinitionEntry.parseId(after).isPresent()
+                ? restoreAfter(ofMessages, to, null)
+                : get(after).thenCompose(older -> restoreAfter(ofMessages, to, older)));
+  }
+
+  private UserDefinition restorerOf(TrashEntry entry, String to) {
+    return isUndoOfAdministrator(entry) && !isOfDeletedVhost(entry) && to.isEmpty()
+        ? user.withPermissions(entry.vhost(), Permissions.ALL)
+        : user;
   }
 
   private CompletableFuture<RestoreView> restoreAfter(
@@ -180,7 +307,7 @@ public record TrashOperations(Services services, UserDefinition user) {
                 throw refusal(
                     entry, "its messages have returned into queue '%s'".formatted(entry.target()));
               }
-              return new TargetPreparation(services, user, entry.queue(), to)
+              return new TargetPreparation(services, restorerOf(entry, to), entry.queue(), to)
                   .run(entry.bytes())
                   .thenCompose(prepared -> requireRoute(entry, prepared))
                   .thenCompose(
@@ -243,15 +370,25 @@ public record TrashOperations(Services services, UserDefinition user) {
 
   /** Counts those of the entries that existed for this user. */
   public CompletableFuture<DropTrashEntriesResponse> drop(List<String> ids) {
-    List<TrashEntry> found = new ArrayList<>();
+    Map<TrashEntry.Id, TrashEntry> found = new LinkedHashMap<>();
+    List<DefinitionEntry> deleted = new ArrayList<>();
     CompletableFuture<?> read = completedFuture(null);
     for (String id : new LinkedHashSet<>(ids)) {
+      Supplier<CompletableFuture<Void>> note =
+          () ->
+              resolve(
+                  id,
+                  entry ->
+                      completedFuture(definitions().requireRightToChange(entry))
+                          .thenAccept(deleted::add),
+                  ofMessages ->
+                      get(ofMessages)
+                          .thenApply(this::requireRightToEmpty)
+                          .thenAccept(entry -> found.put(entry.id(), entry)));
       read =
           read.thenComposeAsync(
               before ->
-                  AnswerPendingException.repeat(
-                          () -> get(id).thenApply(this::requireRightToEmpty), services.executor())
-                      .thenAccept(found::add)
+                  AnswerPendingException.repeat(note, services.executor())
                       .exceptionallyCompose(
                           failure ->
                               RefusedException.is(failure, Reason.NOT_FOUND)
@@ -259,14 +396,39 @@ public record TrashOperations(Services services, UserDefinition user) {
                                   : CompletableFuture.failedFuture(failure)),
               services.executor());
     }
-    return read.thenCompose(all -> trash().drop(found))
+    return read.thenCompose(all -> drop(List.copyOf(found.values()), deleted));
+  }
+
+  /** The messages go first, so that a drop still frees the disk if the catalog has no majority. */
+  private CompletableFuture<DropTrashEntriesResponse> drop(
+      List<TrashEntry> found, List<DefinitionEntry> deleted) {
+    List<Long> numbers =
+        Stream.concat(
+                deleted.stream(),
+                found.stream()
+                    .filter(entry -> entry.cause().isDeletion())
+                    .map(entry -> entry.queue().definition().ref().id())
+                    .flatMap(queue -> Stream.ofNullable(trash().definitions().ofQueue(queue))))
+            .map(DefinitionEntry::number)
+            .toList();
+    TrashAudit audit = new TrashAudit(user);
+    return trash()
+        .drop(found)
+        .thenRun(() -> found.forEach(audit::dropped))
+        .thenCompose(
+            dropped ->
+                numbers.isEmpty()
+                    ? completedFuture(null)
+                    : services
+                        .changes()
+                        .by(user)
+                        .make(new CatalogChange.DropDefinitions(numbers), false)
+                        .thenRun(() -> deleted.forEach(audit::dropped)))
         .thenApply(
-            dropped -> {
-              found.forEach(new TrashAudit(user)::dropped);
-              return DropTrashEntriesResponse.newBuilder()
-                  .setEntries(found.size())
-                  .setMessages(found.stream().mapToLong(TrashEntry::remaining).sum())
-                  .build();
-            });
+            dropped ->
+                DropTrashEntriesResponse.newBuilder()
+                    .setEntries(found.size() + deleted.size())
+                    .setMessages(found.stream().mapToLong(TrashEntry::remaining).sum())
+                    .build());
   }
 }

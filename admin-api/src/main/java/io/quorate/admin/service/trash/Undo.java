@@ -5,10 +5,12 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.quorate.admin.service.QueueStatsCollector;
 import io.quorate.admin.v1.UndoOffer;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.stats.QueueStats;
+import io.quorate.raftqueue.api.trash.DefinitionEntry;
 import io.quorate.raftqueue.api.trash.Trash;
 import io.quorate.raftqueue.api.trash.TrashEntry;
 import java.util.ArrayList;
@@ -101,7 +103,40 @@ public final class Undo {
                                 : entry.cause().isDeletion())
                     .findFirst()
                     .map(entry -> of(trash, entry))
-                    .orElse(NEEDLESS));
+                    .orElseGet(
+                        () ->
+                            isPurge
+                                ? NEEDLESS
+                                : of(trash.definitions().ofQueue(queue.ref().id()))));
+  }
+
+  private static UndoOffer of(@Nullable DefinitionEntry entry) {
+    return entry == null ? NEEDLESS : UndoOffer.newBuilder().setEntry(entry.id()).build();
+  }
+
+  /**
+   * Finds the entry of an exchange that has just been deleted, or tells what to expect of a plan.
+   *
+   * @param exchange as it was before; null if there was none, or if the deletion is for ever
+   */
+  public static UndoOffer ofExchange(
+      Trash trash, @Nullable ExchangeDefinition exchange, boolean isPlan) {
+    String obstacle = exchange == null ? null : trash.whyNotKept(exchange);
+    if (obstacle != null) {
+      return impossible(obstacle);
+    }
+    return exchange == null || isPlan
+        ? NEEDLESS
+        : of(findLatest(trash, DefinitionEntry.Kind.EXCHANGE, exchange.vhost(), exchange.name()));
+  }
+
+  private static @Nullable DefinitionEntry findLatest(
+      Trash trash, DefinitionEntry.Kind kind, String vhost, String name) {
+    return trash.definitions().list(vhost, name).stream()
+        .filter(entry -> entry.kind() == kind)
+        .reduce((older, later) -> later)
+        .filter(entry -> !entry.isRestored())
+        .orElse(null);
   }
 
   private static UndoOffer of(Trash trash, TrashEntry entry) {
@@ -124,10 +159,11 @@ public final class Undo {
   /**
    * Whether the deletion of a virtual host can be undone.
    *
-   * @param entries the ids of those that it has left in the trash
+   * @param entry the id of its definitions in the trash, which have to return first; else empty
+   * @param entries the ids of the messages that its queues have left there
    * @param obstacle why not all of its messages can return; else empty
    */
-  public record VhostUndo(List<String> entries, String obstacle) {}
+  public record VhostUndo(String entry, List<String> entries, String obstacle) {}
 
   /** What to expect if a virtual host with these queues is deleted. */
   public static VhostUndo ofVhostPlan(Trash trash, List<QueueStatsCollector.Figures> queues) {
@@ -144,12 +180,19 @@ public final class Undo {
         }
       }
     }
-    return new VhostUndo(List.of(), Objects.requireNonNullElse(trash.whyNoRoom(sizes), obstacle));
+    return new VhostUndo(
+        "", List.of(), Objects.requireNonNullElse(trash.whyNoRoom(sizes), obstacle));
   }
 
   /** Finds the entries that the deletion of a virtual host has left. */
   public static CompletableFuture<VhostUndo> findOfVhost(
-      Trash trash, VhostDefinition deleted, long waitMs) {
+      Trash trash, VhostDefinition deleted, boolean isForever, long waitMs) {
+    if (isForever) {
+      return completedFuture(new VhostUndo("", List.of(), ""));
+    }
+    DefinitionEntry latest =
+        findLatest(trash, DefinitionEntry.Kind.VHOST, deleted.name(), deleted.name());
+    DefinitionEntry own = latest != null && latest.vhostId() == deleted.id() ? latest : null;
     return trash
         .list(deleted.name(), null, waitMs)
         .thenApply(
@@ -158,9 +201,11 @@ public final class Undo {
                   contents.entries().stream()
                       .filter(entry -> entry.vhostId() == deleted.id())
                       .filter(entry -> entry.cause() == TrashEntry.Cause.VHOST_DELETED)
+                      .filter(entry -> own == null || entry.timeMs() == own.timeMs())
                       .toList();
               List<String> ids = left.stream().map(entry -> entry.id().toString()).toList();
-              return new VhostUndo(ids, Objects.requireNonNullElse(whyLost(trash, left), ""));
+              return new VhostUndo(
+                  of(own).getEntry(), ids, Objects.requireNonNullElse(whyLost(trash, left), ""));
             });
   }
 }

@@ -13,6 +13,7 @@ import io.quorate.log.v1.TrashSummary;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.SavedPart;
 import io.quorate.raftqueue.api.admin.Problem;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyChoice;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
@@ -21,9 +22,11 @@ import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.message.PublishOptions;
+import io.quorate.raftqueue.api.trash.DefinitionEntry;
 import io.quorate.raftqueue.api.trash.Trash;
 import io.quorate.raftqueue.api.trash.TrashEntry;
 import io.quorate.raftqueue.api.trash.UnaskedRemoval;
+import io.quorate.raftqueue.catalog.DeletedDefinitions;
 import io.quorate.raftqueue.catalog.TrashLabels;
 import io.quorate.raftqueue.client.ShardClient;
 import java.nio.charset.StandardCharsets;
@@ -59,6 +62,8 @@ public final class ClusterTrash implements Trash, AutoCloseable {
   private final TrashKeeper keeper;
   private final Restorer restorer;
   private final TombstoneSweeper sweeper;
+  private final DeletedDefinitions definitions;
+  private final DefinitionSweeper definitionSweeper;
   private final UnaskedRemovals unasked;
 
   public ClusterTrash(NodeParts node, Map<Integer, ShardClient> clients, TrashRoom room) {
@@ -69,6 +74,9 @@ public final class ClusterTrash implements Trash, AutoCloseable {
     this.keeper = new TrashKeeper(node, client, room);
     this.restorer = new Restorer(node, client);
     this.sweeper = new TombstoneSweeper(node);
+    this.definitions =
+        new DeletedDefinitions(node.catalog(), node.clock()::millis, node.retentionMs());
+    this.definitionSweeper = new DefinitionSweeper(node, definitions);
     this.unasked = new UnaskedRemovals(node, client);
     if (node.retentionMs() > 0) {
       labels.enable(node.clock()::millis);
@@ -82,6 +90,7 @@ public final class ClusterTrash implements Trash, AutoCloseable {
     rooms.put(node.config().nodeId(), own);
     restorer.tick();
     sweeper.tick();
+    definitionSweeper.tick();
     unasked.tick();
   }
 
@@ -89,7 +98,9 @@ public final class ClusterTrash implements Trash, AutoCloseable {
     return unasked;
   }
 
+  /** What the trash gives up for a new replica counts as free space. */
   public void report(Ping.Builder ping) {
+    ping.setFreeDiskBytes(ping.getFreeDiskBytes() + keeper.distinctBytes());
     TrashRoomReport own = rooms.find(node.config().nodeId());
     if (own != null) {
       ping.setTrashRoom(own);
@@ -324,6 +335,16 @@ public final class ClusterTrash implements Trash, AutoCloseable {
             .map(
                 message -> client.add(shard, times.toBuilder().setLabel(label).setMessage(message)))
             .toArray(CompletableFuture<?>[]::new));
+  }
+
+  @Override
+  public DefinitionEntry.Source definitions() {
+    return definitions;
+  }
+
+  @Override
+  public @Nullable String whyNotKept(ExchangeDefinition exchange) {
+    return labels.whyNotKept(exchange);
   }
 
   @Override

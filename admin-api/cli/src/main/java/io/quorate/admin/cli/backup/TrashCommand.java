@@ -15,6 +15,7 @@ import io.quorate.admin.v1.ListTrashRequest;
 import io.quorate.admin.v1.ListTrashResponse;
 import io.quorate.admin.v1.TrashEntry;
 import io.quorate.admin.v1.TrashServiceGrpc;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -39,9 +40,9 @@ public final class TrashCommand extends CommandGroup {
   static final class Choice {
     @Parameters(
         arity = "0..1",
-        paramLabel = "QUEUE",
+        paramLabel = "NAME",
         defaultValue = "",
-        description = "Take the latest entry of the queue with this name.")
+        description = "Take the latest entry of a queue, exchange or virtual host with this name.")
     private String queue = "";
 
     @Option(names = "--id", paramLabel = "ID", description = "Take the entry with this id instead.")
@@ -60,6 +61,13 @@ public final class TrashCommand extends CommandGroup {
 
     @Mixin private VhostOption vhost = new VhostOption();
 
+    /** The entries of a deletion still count after their virtual host has returned. */
+    private boolean isOfChosenVhost(TrashEntry entry) {
+      return isOfDeletedVhost
+          ? entry.getVhostDeleted() || isOfVhostDeletion(entry)
+          : !entry.getVhostDeleted();
+    }
+
     private boolean matches(TrashEntry entry) {
       return cause == null || cause.equals(entry.getCause());
     }
@@ -71,9 +79,9 @@ public final class TrashCommand extends CommandGroup {
   void list(
       @Parameters(
               arity = "0..1",
-              paramLabel = "QUEUE",
+              paramLabel = "NAME",
               defaultValue = "",
-              description = "Only the entries of the queues with this name.")
+              description = "Only the entries with this name.")
           String queue,
       @Mixin VhostFilter vhost) {
     ListTrashResponse reply =
@@ -93,7 +101,7 @@ public final class TrashCommand extends CommandGroup {
 
   @Command(
       name = "show",
-      description = "Show an entry with the arguments and bindings of its queue.")
+      description = "Show an entry with its arguments, its bindings and its other definitions.")
   void show(@Mixin Choice choice) {
     try (AdminClient client = root.connect()) {
       TrashEntry entry = get(client, find(client, choice, false).get(0).getId());
@@ -106,7 +114,8 @@ public final class TrashCommand extends CommandGroup {
       description = {
         "Return the messages of an entry: each once and in order, behind those that the queue has.",
         "",
-        "A deleted queue returns with its arguments and bindings. The cluster goes on if the"
+        "A deleted queue or exchange returns with its arguments and bindings, and a virtual host"
+            + " with all that was in it. The cluster goes on if the"
             + " command ends early, and repeating the command is safe."
       })
   void restore(
@@ -115,7 +124,7 @@ public final class TrashCommand extends CommandGroup {
       @Option(
               names = "--all",
               description =
-                  "Take all entries of the queue, the oldest first. Without a queue, take all with the --cause, or with --deleted-vhost each queue that its deletion has removed.")
+                  "Take all entries of the queue, the oldest first. Without a queue, take all with the --cause, or with --deleted-vhost all that its latest deletion has removed.")
           boolean isForAll) {
     boolean isForManyQueues = isForAll && choice.queue.isEmpty();
     boolean isForVhost = isForManyQueues && choice.cause == null;
@@ -130,21 +139,41 @@ public final class TrashCommand extends CommandGroup {
       if (isForAll) {
         chosen = isForVhost ? ofLastDeletion(chosen) : unrestored(chosen);
       }
+      if (chosen.size() == 1 && TrashText.isVhost(chosen.get(0))) {
+        chosen = withMessages(client, chosen.get(0));
+      }
       new TrashRestores(root, client).run(chosen, to);
       if (!choice.queue.isEmpty()) {
         mentionOthers(found, chosen);
       }
+      if (isForVhost && chosen.stream().noneMatch(TrashText::isVhost)) {
+        root.printNote(
+            "the trash lacks its exchanges, policies and permissions: give users access again with 'quorate user grant'");
+      }
     }
-    if (isForVhost) {
-      root.printNote(
-          "the trash has no exchanges, policies or permissions: give users access again with 'quorate user grant'");
-    }
+  }
+
+  private List<TrashEntry> withMessages(AdminClient client, TrashEntry vhost) {
+    return ofDeletion(listAll(client, vhost.getVhost(), "").getEntriesList(), vhost.getTimeMs());
+  }
+
+  /** The virtual host is the last one, so that it returns first. */
+  private static List<TrashEntry> ofDeletion(List<TrashEntry> entries, long timeMs) {
+    return entries.stream()
+        .filter(entry -> isOfVhostDeletion(entry) && entry.getTimeMs() == timeMs)
+        .sorted(Comparator.comparing(TrashText::isVhost))
+        .toList();
+  }
+
+  private static boolean isOfVhostDeletion(TrashEntry entry) {
+    return entry.getCause().equals("vhost_deleted");
   }
 
   /** If nothing is left to restore, the latest entry says what has become of its messages. */
   private static List<TrashEntry> unrestored(List<TrashEntry> entries) {
     List<TrashEntry> open =
         entries.stream()
+            .filter(TrashText::isQueue)
             .filter(entry -> Set.of("kept", "restoring").contains(entry.getState()))
             .toList();
     return open.isEmpty() ? entries.subList(0, 1) : open;
@@ -166,15 +195,12 @@ public final class TrashCommand extends CommandGroup {
    * Earlier purges in the virtual host, and earlier virtual hosts of its name, stay as they are.
    */
   private static List<TrashEntry> ofLastDeletion(List<TrashEntry> entries) {
-    List<TrashEntry> deleted =
-        entries.stream().filter(entry -> entry.getCause().equals("vhost_deleted")).toList();
+    List<TrashEntry> deleted = entries.stream().filter(TrashCommand::isOfVhostDeletion).toList();
     if (deleted.isEmpty()) {
       throw AdminException.failed(
           "the deletion of the virtual host has left no entry; see 'quorate trash list'");
     }
-    return deleted.stream()
-        .filter(entry -> entry.getTimeMs() == deleted.get(0).getTimeMs())
-        .toList();
+    return ofDeletion(deleted, deleted.get(0).getTimeMs());
   }
 
   @Command(name = "drop", description = "Remove an entry with its messages for ever.")
@@ -260,7 +286,7 @@ public final class TrashCommand extends CommandGroup {
   /** As {@link #find}, but of any cause and any age. */
   private List<TrashEntry> candidates(AdminClient client, Choice choice, boolean isForAll) {
     if ((choice.id == null) == (choice.queue.isEmpty() && !isForAll)) {
-      throw invalid("invalid choice of an entry: expected either the name of a queue or --id");
+      throw invalid("invalid choice of an entry: expected either a name or --id");
     }
     if (choice.id != null) {
       return List.of(get(client, choice.id));
@@ -268,9 +294,13 @@ public final class TrashCommand extends CommandGroup {
     String vhost = choice.vhost.name.isEmpty() ? "/" : choice.vhost.name;
     ListTrashResponse reply = listAll(client, vhost, choice.queue);
     List<TrashEntry> found =
-        reply.getEntriesList().stream()
-            .filter(entry -> entry.getVhostDeleted() == choice.isOfDeletedVhost)
-            .toList();
+        reply.getEntriesList().stream().filter(choice::isOfChosenVhost).toList();
+    if (reply.getEntriesCount() == 0 && !choice.queue.isEmpty() && vhost.equals("/")) {
+      found =
+          listAll(client, choice.queue, choice.queue).getEntriesList().stream()
+              .filter(TrashText::isVhost)
+              .toList();
+    }
     if (found.isEmpty()) {
       throw AdminException.failed(
               "the trash has no entry %sin vhost '%s'"

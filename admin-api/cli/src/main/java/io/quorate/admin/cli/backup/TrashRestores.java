@@ -46,9 +46,12 @@ record TrashRestores(RootCommand root, AdminClient client) {
                     .setTo(to)
                     .setAfter(after)
                     .build()));
-        latestOfQueue.put(entry.getQueue(), entry.getId());
+        if (entry.getMessages() > 0) {
+          latestOfQueue.put(entry.getQueue(), entry.getId());
+        }
       } catch (AdminException e) {
-        if (e.exitCode() == ExitCodes.UNREACHABLE) {
+        // Without their virtual host, the messages would get a bare one in its place.
+        if (e.exitCode() == ExitCodes.UNREACHABLE || TrashText.isVhost(entry)) {
           throw e;
         }
         failures.add(e);
@@ -57,7 +60,9 @@ record TrashRestores(RootCommand root, AdminClient client) {
     Set<String> stalledQueues = new HashSet<>();
     restores.replaceAll(
         (before, begun) -> {
-          if (stalledQueues.contains(before.getQueue())) {
+          if (begun.getEntry().getMessages() == 0) {
+            return begun;
+          } else if (stalledQueues.contains(before.getQueue())) {
             return begun; // it waits for the older entry, whose failure says why
           }
           TrashEntry entry = awaitEnd(begun.getEntry());
@@ -70,7 +75,7 @@ record TrashRestores(RootCommand root, AdminClient client) {
           return begun.toBuilder().setEntry(entry).build();
         });
     if (!restores.isEmpty()) {
-      print(restores);
+      print(restores, to);
     }
     if (!failures.isEmpty()) {
       AdminException last = failures.remove(failures.size() - 1);
@@ -111,18 +116,23 @@ record TrashRestores(RootCommand root, AdminClient client) {
                 entry.getNote().isEmpty() ? "a shard does not answer" : entry.getNote()));
   }
 
-  private void print(Map<TrashEntry, RestoreTrashEntryResponse> restores) {
+  private void print(Map<TrashEntry, RestoreTrashEntryResponse> restores, String to) {
     root.print(
         out ->
             restores.forEach(
-                (before, after) ->
+                (before, after) -> {
+                  if (after.getEntry().getMessages() == 0) {
+                    TrashText.printDefinitions(before, to, after.getDefinitions(), out);
+                  } else {
                     TrashText.printAccount(
                         after.getEntry().getRestored(),
                         after.getEntry().getMessages(),
                         before.getRestored(),
                         after.getEntry().getTarget(),
                         after.getDefinitions(),
-                        out)),
+                        out);
+                  }
+                }),
         () -> ProtoJson.listOf("restores", restores.values().stream().map(ProtoJson::toJson)));
   }
 }

@@ -5,6 +5,7 @@ import static io.quorate.admin.cli.text.Words.count;
 import io.quorate.admin.Structs;
 import io.quorate.admin.cli.text.Durations;
 import io.quorate.admin.cli.text.Table;
+import io.quorate.admin.v1.Binding;
 import io.quorate.admin.v1.DeleteVhostResponse;
 import io.quorate.admin.v1.RestoredDefinitions;
 import io.quorate.admin.v1.TrashEntry;
@@ -33,7 +34,14 @@ public final class TrashText {
   }
 
   public static @Nullable String undoOfVhost(String vhost, DeleteVhostResponse deleted) {
-    if (deleted.getTrashEntries() == 0) {
+    if (!deleted.getUndoEntry().isEmpty()) {
+      String offer =
+          deleted.getUndoObstacle().isEmpty()
+              ? "to undo this"
+              : "some or all of its messages are lost, because %s; to restore the rest"
+                  .formatted(deleted.getUndoObstacle());
+      return offer + ": quorate trash restore --id " + deleted.getUndoEntry();
+    } else if (deleted.getTrashEntries() == 0) {
       return null;
     }
     String offer =
@@ -84,7 +92,7 @@ public final class TrashText {
     return new Table<>(entries)
         .left("ID", TrashEntry::getId)
         .left("VHOST", TrashText::vhost)
-        .left("QUEUE", TrashEntry::getQueue)
+        .left("NAME", TrashText::name)
         .right("MESSAGES", TrashEntry::getMessages)
         .left("CAUSE", TrashEntry::getCause)
         .left("BY", TrashText::user)
@@ -96,7 +104,11 @@ public final class TrashText {
     BiConsumer<String, String> line =
         (name, text) -> out.printf("%-10s %s%n", name + ":", PlainText.printable(text));
     line.accept("Entry", entry.getId());
-    line.accept("Queue", entry.getQueue() + " (" + entry.getType() + ")");
+    if (!isVhost(entry)) {
+      line.accept(
+          isQueue(entry) ? "Queue" : "Exchange",
+          (isQueue(entry) ? entry.getQueue() : entry.getName()) + " (" + entry.getType() + ")");
+    }
     line.accept("Vhost", vhost(entry));
     line.accept("Cause", "%s by %s at %s".formatted(entry.getCause(), user(entry), time(entry)));
     if (!entry.getReason().isEmpty()) {
@@ -110,11 +122,13 @@ public final class TrashText {
     }
     line.accept("Expires", Durations.moment(entry.getExpiresMs()));
     line.accept("State", state(entry));
-    line.accept(
-        "Messages",
-        "%d, of which %d are restored and %d remain"
-            .formatted(entry.getMessages(), entry.getRestored(), entry.getRemaining()));
-    line.accept("Bytes", Long.toString(entry.getBytes()));
+    if (isQueue(entry)) {
+      line.accept(
+          "Messages",
+          "%d, of which %d are restored and %d remain"
+              .formatted(entry.getMessages(), entry.getRestored(), entry.getRemaining()));
+      line.accept("Bytes", Long.toString(entry.getBytes()));
+    }
     Structs.toMap(entry.getArguments())
         .forEach((name, value) -> line.accept("Argument", name + "=" + value));
     entry
@@ -123,10 +137,33 @@ public final class TrashText {
             one ->
                 line.accept(
                     "Binding",
-                    "from %s with the key '%s'".formatted(one.getSource(), one.getRoutingKey())
+                    "from %s%s with the key '%s'"
+                            .formatted(
+                                one.getSource(), destination(entry, one), one.getRoutingKey())
                         + (one.getArguments().getFieldsCount() == 0
                             ? ""
                             : " and " + Structs.toMap(one.getArguments()))));
+    entry.getContentsList().forEach(one -> line.accept("With", one));
+  }
+
+  private static String destination(TrashEntry entry, Binding binding) {
+    if (binding.getToExchange()) {
+      return " to exchange " + binding.getDestination();
+    }
+    return isQueue(entry) ? "" : " to queue " + binding.getDestination();
+  }
+
+  /** A node of an earlier release has only queues, and names no kind. */
+  static boolean isQueue(TrashEntry entry) {
+    return !entry.getQueue().isEmpty();
+  }
+
+  static boolean isVhost(TrashEntry entry) {
+    return entry.getKind().equals("vhost");
+  }
+
+  private static String name(TrashEntry entry) {
+    return isQueue(entry) ? entry.getQueue() : entry.getName() + " (" + entry.getKind() + ")";
   }
 
   private static String vhost(TrashEntry entry) {
@@ -141,7 +178,9 @@ public final class TrashText {
 
   private static String state(TrashEntry entry) {
     return entry.getState()
-        + (entry.getState().startsWith("restor") ? " into " + entry.getTarget() : "")
+        + (entry.getState().startsWith("restor") && isQueue(entry)
+            ? " into " + entry.getTarget()
+            : "")
         + (entry.getNote().isEmpty() ? "" : ": " + entry.getNote());
   }
 
@@ -168,6 +207,37 @@ public final class TrashText {
       out.printf(
           Locale.ROOT, "  %,d of them had returned before, and were not added again%n", earlier);
     }
+    printBindings(definitions, out);
+  }
+
+  /** The account of an entry that has only definitions. */
+  static void printDefinitions(
+      TrashEntry before, String to, RestoredDefinitions definitions, PrintWriter out) {
+    String subject = before.getKind() + " " + (to.isEmpty() ? before.getName() : to);
+    String text;
+    if (before.getState().equals("restored")) {
+      text = "%s %s had returned before".formatted(before.getKind(), before.getTarget());
+    } else if (isVhost(before)) {
+      text =
+          "restored %s with %s, %s, %d %s, %s and the permissions of %s"
+              .formatted(
+                  subject,
+                  count(definitions.getExchanges(), "exchange"),
+                  count(definitions.getQueues(), "queue"),
+                  definitions.getPolicies(),
+                  definitions.getPolicies() == 1 ? "policy" : "policies",
+                  count(definitions.getParameters(), "parameter"),
+                  count(definitions.getUsers(), "user"));
+    } else if (isQueue(before) ? definitions.getQueueDeclared() : definitions.getExchanges() > 0) {
+      text = "restored " + subject;
+    } else {
+      text = subject + " exists, and keeps its arguments";
+    }
+    out.println(PlainText.printable(text));
+    printBindings(definitions, out);
+  }
+
+  private static void printBindings(RestoredDefinitions definitions, PrintWriter out) {
     int bindings = definitions.getBindings() + definitions.getBindingsSkipped();
     if (bindings > 0) {
       out.printf(

@@ -7,9 +7,7 @@ import picocli.CommandLine.Option;
 /** Whether a purge or a deletion passes the trash by. */
 public final class ForeverOption {
 
-  @Option(
-      names = "--forever",
-      description = "Remove the messages at once, so that the trash cannot restore them.")
+  @Option(names = "--forever", description = "Pass the trash by, so that this cannot be undone.")
   public boolean isSet;
 
   /** What the question before the change has to add. */

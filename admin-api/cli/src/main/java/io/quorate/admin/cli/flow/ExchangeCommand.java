@@ -1,8 +1,10 @@
 package io.quorate.admin.cli.flow;
 
+import io.quorate.admin.cli.backup.TrashText;
 import io.quorate.admin.cli.command.Arguments;
 import io.quorate.admin.cli.command.CommandGroup;
 import io.quorate.admin.cli.command.Deletion;
+import io.quorate.admin.cli.command.ForeverOption;
 import io.quorate.admin.cli.command.TypedValues;
 import io.quorate.admin.cli.command.VhostFilter;
 import io.quorate.admin.cli.command.VhostOption;
@@ -11,6 +13,7 @@ import io.quorate.admin.cli.text.Words;
 import io.quorate.admin.v1.DeclareExchangeRequest;
 import io.quorate.admin.v1.DeclareExchangeResponse;
 import io.quorate.admin.v1.DeleteExchangeRequest;
+import io.quorate.admin.v1.DeleteExchangeResponse;
 import io.quorate.admin.v1.DiagnosisServiceGrpc;
 import io.quorate.admin.v1.Exchange;
 import io.quorate.admin.v1.ExchangeServiceGrpc;
@@ -18,6 +21,7 @@ import io.quorate.admin.v1.ListExchangesRequest;
 import io.quorate.admin.v1.ListExchangesResponse;
 import io.quorate.admin.v1.ListFlowsRequest;
 import io.quorate.admin.v1.ListFlowsResponse;
+import io.quorate.admin.v1.UndoOffer;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -122,9 +126,13 @@ public final class ExchangeCommand extends CommandGroup {
   void delete(
       @Parameters(paramLabel = "NAME", description = "Name of the exchange.") String name,
       @Mixin VhostOption vhost,
+      @Mixin ForeverOption forever,
       @Mixin Deletion options) {
     DeleteExchangeRequest.Builder request =
-        DeleteExchangeRequest.newBuilder().setVhost(vhost.name).setName(name);
+        DeleteExchangeRequest.newBuilder()
+            .setForever(forever.isSet)
+            .setVhost(vhost.name)
+            .setName(name);
     root.delete(
         options,
         ExchangeServiceGrpc.getDeleteExchangeMethod(),
@@ -132,8 +140,19 @@ public final class ExchangeCommand extends CommandGroup {
         plan ->
             plan.getMissing()
                 ? null
-                : "delete exchange %s with %s"
-                    .formatted(name, Words.count(plan.getBindings(), "binding")),
-        reply -> "exchange " + name + (reply.getMissing() ? " does not exist" : " is deleted"));
+                : "delete exchange %s with %s%s"
+                    .formatted(
+                        name,
+                        Words.count(plan.getBindings(), "binding"),
+                        forever.warning(undoOf(plan))),
+        reply -> "exchange " + name + (reply.getMissing() ? " does not exist" : " is deleted"),
+        reply -> forever.advice(TrashText.undo(undoOf(reply))));
+  }
+
+  private static UndoOffer undoOf(DeleteExchangeResponse reply) {
+    return UndoOffer.newBuilder()
+        .setEntry(reply.getUndoEntry())
+        .setObstacle(reply.getUndoObstacle())
+        .build();
   }
 }

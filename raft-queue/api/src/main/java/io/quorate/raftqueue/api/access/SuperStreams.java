@@ -156,7 +156,9 @@ public final class SuperStreams {
                 .map(stream -> broker.delete(stream, DeleteCondition.NONE, access.userName()))
                 .toArray(CompletableFuture<?>[]::new))
         .thenCompose(
-            done -> broker.changeCatalog(new CatalogChange.DeleteExchange(vhost, name, false)));
+            done ->
+                broker.changeCatalog(
+                    new CatalogChange.DeleteExchange(vhost, name, false), access.userName()));
   }
 
   /** In their order, for any user of the virtual host. Fails with NOT_FOUND. */

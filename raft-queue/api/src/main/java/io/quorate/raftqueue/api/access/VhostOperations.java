@@ -103,9 +103,15 @@ public final class VhostOperations {
 
   /** Completes with whether this node knew the exchange. A missing exchange is no error. */
   public CompletableFuture<Boolean> deleteExchange(String name, boolean ifUnused) {
+    return deleteExchange(name, ifUnused, false);
+  }
+
+  /** Unless the deletion is for ever, the trash keeps the exchange and its bindings. */
+  public CompletableFuture<Boolean> deleteExchange(
+      String name, boolean ifUnused, boolean isForever) {
     access.deleteExchange(name);
     boolean exists = broker.catalog().exchange(vhost, name) != null;
-    return change(new CatalogChange.DeleteExchange(vhost, name, ifUnused), exists);
+    return change(new CatalogChange.DeleteExchange(vhost, name, ifUnused, isForever), exists);
   }
 
   // ---- declaring queues

@@ -16,7 +16,12 @@ public sealed interface CatalogChange {
   record DeclareExchange(ExchangeDefinition exchange) implements CatalogChange {}
 
   /** Deletes an exchange with its bindings; one that does not exist is no error. */
-  record DeleteExchange(String vhost, String name, boolean ifUnused) implements CatalogChange {}
+  record DeleteExchange(String vhost, String name, boolean ifUnused, boolean isForever)
+      implements Deletion {
+    public DeleteExchange(String vhost, String name, boolean ifUnused) {
+      this(vhost, name, ifUnused, false);
+    }
+  }
 
   /**
    * Declares a queue. Answered with {@link CatalogResult.Queue}; refused with PRECONDITION_FAILED
@@ -41,9 +46,9 @@ public sealed interface CatalogChange {
    */
   record PutQueueArguments(long id, Map<String, Object> arguments) implements CatalogChange {}
 
-  /** A deletion of queues, whose messages go to the trash. */
+  /** A deletion whose definitions and messages go to the trash. */
   sealed interface Deletion extends CatalogChange {
-    /** Whether the messages are removed at once instead. The log has that in the verdict. */
+    /** Whether they are removed at once instead. The log has that in the verdict. */
     default boolean isForever() {
       return false;
     }
@@ -56,6 +61,18 @@ public sealed interface CatalogChange {
 
   /** The shards have done with these deleted queues, so the trash needs their labels no more. */
   record ForgetTombstones(List<Long> ids) implements CatalogChange {}
+
+  /**
+   * Returns a deleted virtual host from the trash, with its id and all its definitions. Refused
+   * with NOT_FOUND without that entry, and with PRECONDITION_FAILED if the name is taken.
+   */
+  record RestoreVhost(long number) implements CatalogChange {}
+
+  /** Notes that the definitions of an entry of the trash have returned under a name. */
+  record MarkRestored(long number, String name) implements CatalogChange {}
+
+  /** Removes deleted definitions from the trash; a number that does not exist is no error. */
+  record DropDefinitions(List<Long> numbers) implements CatalogChange {}
 
   /** Deletes the queue with this id, with its bindings; one that does not exist is no error. */
   record DeleteQueue(long id, boolean isForever) implements QueueDeletion {

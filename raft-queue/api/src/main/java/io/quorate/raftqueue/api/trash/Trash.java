@@ -3,6 +3,7 @@ package io.quorate.raftqueue.api.trash;
 import com.google.protobuf.ByteString;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.SavedPart;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyChoice;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.SavedQueue;
@@ -112,6 +113,13 @@ public interface Trash {
   /** As {@link #keep}, for an unroutable message whose delay and time to live outlast a restore. */
   CompletableFuture<Void> keepDelayed(
       String vhost, String name, Message message, PublishOptions options);
+
+  // ---- deleted definitions
+
+  DefinitionEntry.Source definitions();
+
+  /** Why the deletion of this exchange makes no entry; null if it makes one. */
+  @Nullable String whyNotKept(ExchangeDefinition exchange);
 
   // ---- queues from a backup
 
