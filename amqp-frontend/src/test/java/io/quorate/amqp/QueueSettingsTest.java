@@ -284,6 +284,19 @@ class QueueSettingsTest extends ChannelFixture {
     assertThat(drain()).extracting(body -> body.charAt(0)).containsExactly('2', '3', '4');
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"drop-head", "reject-publish"})
+  void a_limit_of_bytes_does_not_count_properties(String overflow) throws Exception {
+    declare(Map.of("x-max-length-bytes", 1_000, "x-overflow", overflow));
+    for (int i = 0; i < 12; i++) {
+      Map<String, Object> headers = Map.of("trace", "t".repeat(200 * i));
+      channel.basicPublish(
+          "", name, new BasicProperties.Builder().headers(headers).build(), new byte[100]);
+      assertThat(channel.waitForConfirms(10_000)).isEqualTo(i < 10 || overflow.equals("drop-head"));
+    }
+    assertThat(drain()).hasSize(10);
+  }
+
   @Test
   void a_full_queue_refuses_messages_and_others_keep_their_copy() throws Exception {
     declare(Map.of("x-max-length", 2, "x-overflow", "reject-publish"));

@@ -150,7 +150,7 @@ class HttpFiguresTest {
     channel.confirmSelect();
     for (int second = 1; second <= 5; second++) {
       var properties = new AMQP.BasicProperties.Builder().timestamp(new Date(second * 1_000L));
-      channel.basicPublish("", "q", properties.build(), new byte[92]); // and 8 of the time
+      channel.basicPublish("", "q", properties.build(), new byte[100]);
     }
     channel.waitForConfirmsOrDie(60_000);
     channel.basicGet("q", true);

@@ -123,7 +123,7 @@ class QueueFeaturesTest {
 
     await(() -> channel.messageCount("q8") == 1);
     ApiCalls api = new ApiCalls(nodes.api(1), "guest:guest");
-    await(() -> api.get("queues/" + vhost + "/q7").get("message_bytes").getAsLong() > 16 << 20);
+    await(() -> api.get("queues/" + vhost + "/q7").get("message_bytes").getAsLong() >= 16 << 20);
   }
 
   // ---- rate

@@ -97,7 +97,7 @@ record QueueResource(Services services, History history, BulkyCalls lists)
           Map.entry("messages", QueueStats::messages),
           Map.entry("messages_ready", QueueStats::ready),
           Map.entry("messages_unacknowledged", QueueStats::unacked),
-          Map.entry("message_bytes", QueueStats::payload),
+          Map.entry("message_bytes", QueueStats::bodyBytes),
           Map.entry("memory", QueueStats::memory),
           Map.entry("oldest_message_seconds", stats -> stats.ages().oldestMs()),
           Map.entry("messages_details.rate", QueueStats::messagesPerSecond),

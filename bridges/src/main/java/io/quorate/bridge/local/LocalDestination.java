@@ -235,7 +235,7 @@ public final class LocalDestination implements Destination {
   /** A message that is larger than a queue's limit of bytes must not hold back those that fit. */
   private Way way(Admitted routed) {
     List<QueueRef> queues = routed.queues();
-    long bytes = MessageSize.payload(routed.message());
+    long bytes = MessageSize.body(routed.message());
     boolean isOversized =
         needsCommits
             && queues.stream()

@@ -205,8 +205,6 @@ record Crossing(
     public boolean rewrite(Parcel parcel) {
       traffic.moved.incrementAndGet();
       if (direction == Direction.PULL) {
-        traffic.largestProperties.accumulateAndGet(
-            parcel.message().getProperties().size(), Math::max);
         restoreRoute(parcel);
       }
       if (kind == Kind.TWIN) {

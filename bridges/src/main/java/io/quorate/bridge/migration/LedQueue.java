@@ -303,8 +303,7 @@ final class LedQueue {
               settings,
               Math.max(largestBacklog, pullsReserve() ? 1 : 0),
               held.messages(),
-              held.payload(),
-              lane.traffic.largestProperties.get()));
+              held.bodyBytes()));
     }
     if (lane.direction() == Direction.REST || (isGone && !keepsCopyAlive())) {
       spec = null;

@@ -15,11 +15,8 @@ import java.util.function.UnaryOperator;
 /** Gives queues {@link ExtraRoom} for the time of a migration, and takes it back afterwards. */
 record Limits(QuorateSide quorate) {
 
-  /** For the properties of the messages that clients publish here. */
-  private static final long BASE_BYTES = 16 << 20;
-
-  /** The size of a message's properties, until larger ones are seen. */
-  private static final long PROPERTY_BYTES = 4 << 10;
+  /** RabbitMQ's queue can exceed its limit by its last message, and by unacknowledged ones. */
+  private static final long EXCESS_BYTES = 16 << 20;
 
   private static final int REPLY_SECONDS = 10;
 
@@ -34,25 +31,16 @@ record Limits(QuorateSide quorate) {
    * @param held the messages here if all of the backlog has to fit; otherwise 0, so that publishers
    *     that are faster than the consumers still meet a limit
    */
-  static ExtraRoom needed(
-      QueueSettings own, long backlog, long held, long heldBytes, long propertyBytes) {
-    long messages = backlog == 0 ? 0 : Math.max(own.maxLength(), held + backlog - own.maxLength());
-    long ofBacklog =
-        backlog == 0
-            ? 0
-            : ExtraRoom.add(
-                Math.max(own.maxBytes(), heldBytes),
-                backlog * Math.max(PROPERTY_BYTES, propertyBytes));
+  static ExtraRoom needed(QueueSettings own, long backlog, long held, long heldBytes) {
+    if (backlog == 0) {
+      return ExtraRoom.NONE;
+    }
+    long messages = Math.max(own.maxLength(), held + backlog - own.maxLength());
     return new ExtraRoom(
         own.maxLength() == QueueSettings.UNLIMITED ? 0 : messages,
-        own.maxBytes() == QueueSettings.UNLIMITED ? 0 : ExtraRoom.add(ofBacklog, BASE_BYTES));
-  }
-
-  /** Gives a queue the room that it needs without a backlog in RabbitMQ. */
-  void widen(QueueDefinition queue, QueueSettings own) throws IOException {
-    if (own.limitsLength() && !queue.isStream()) {
-      widen(queue, needed(own, 0, 0, 0, 0));
-    }
+        own.maxBytes() == QueueSettings.UNLIMITED
+            ? 0
+            : ExtraRoom.add(Math.max(own.maxBytes(), heldBytes), EXCESS_BYTES));
   }
 
   void widen(QueueDefinition queue, ExtraRoom needed) throws IOException {
@@ -90,9 +78,9 @@ record Limits(QuorateSide quorate) {
                     stats.messages() <= own.maxLength()
                         ? 0
                         : Math.min(has.messages(), stats.messages()),
-                    stats.payload() <= own.maxBytes()
+                    stats.bodyBytes() <= own.maxBytes()
                         ? 0
-                        : Math.min(has.bytes(), stats.payload())));
+                        : Math.min(has.bytes(), stats.bodyBytes())));
       }
     }
     return !widened.isEmpty();

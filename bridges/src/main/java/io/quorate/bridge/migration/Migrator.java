@@ -90,9 +90,6 @@ final class Migrator implements AutoCloseable {
   /** Makes this cluster ready for the clients that move as soon as the start has returned. */
   void prepare(Migration migration) throws IOException {
     Map<String, Topology> there = mirror(migration);
-    for (QueueDefinition queue : quorate.queues(migration.vhosts())) {
-      new Limits(quorate).widen(queue, Limits.own(context.broker().catalog(), queue));
-    }
     new RetainedTopics(context, migration).copy(there);
   }
 

@@ -27,8 +27,6 @@ final class Traffic {
   /** What {@link #moved} may reach. Whoever took all of a backlog would have to give it back. */
   volatile long limit = Long.MAX_VALUE;
 
-  final AtomicLong largestProperties = new AtomicLong();
-
   /** Whether a destination has refused a message for good. */
   volatile boolean hasInvalid;
 

@@ -161,6 +161,7 @@ public final class QueueRequests {
     details.getEventsMap().forEach((label, count) -> events.put(label, traffic(count)));
     return new QueueDetails(
         details.getBytes(),
+        details.hasBodyBytes() ? details.getBodyBytes() : details.getBytes(),
         details.getReadyBytes(),
         details.getUnackedBytes(),
         details.getResidentMessages(),

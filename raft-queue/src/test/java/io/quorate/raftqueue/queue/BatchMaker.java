@@ -505,7 +505,7 @@ final class BatchMaker {
         .setExchange(number % 2 == 0 ? "" : "amq.topic")
         .setRoutingKey("key" + number)
         .setFilterHash(number % 3)
-        .setProperties(ByteString.copyFrom(new byte[] {0, 0}))
+        .setProperties(ByteString.copyFrom(new byte[2 + (int) (number / 7 % 3)]))
         .setBody(ByteString.copyFromUtf8("body " + number))
         .build();
   }

@@ -104,7 +104,7 @@ class OwnWorkTest {
             0,
             seed % 2 == 0
                 ? Map.of("x-max-length", 5)
-                : Map.of("x-max-length-bytes", 5 * MessageSize.payload(SMALL)));
+                : Map.of("x-max-length-bytes", 5 * MessageSize.body(SMALL)));
     List<QueueRef> sources = new ArrayList<>();
     for (int shard = 0; shard < 3; shard++) {
       sources.add(declare("source" + shard, shard, Map.of("x-delivery-limit", 0)));

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
  */
 class ReturnedMessagesTest {
   private static final int SEEDS = 500;
-  private static final int BYTES_OF_JOB = 2;
+  private static final int BYTES_OF_JOB = 4;
   private static final String FAILOVER = "unlink n2;lead;connect n1";
   private static final String HANDOVER = "handover-timeout;reconnect-grace;slow-handover-timeout";
   private static final String RETRY = "time 2000;timer 70";

@@ -413,7 +413,11 @@ final class ShardScript {
     Enqueue.Builder enqueue =
         Enqueue.newBuilder()
             .addQueueIds(QUEUE.id())
-            .setMessage(Message.newBuilder().setBody(ByteString.copyFromUtf8(parts[0])));
+            .setMessage(
+                Message.newBuilder()
+                    .setProperties(
+                        ByteString.copyFrom(new byte[2 + Math.floorMod(text.hashCode(), 40)]))
+                    .setBody(ByteString.copyFromUtf8(parts[0])));
     if (parts.length > 1) {
       enqueue.setProducer(
           Producer.newBuilder()

@@ -359,7 +359,7 @@ public final class Intake {
             .collect(
                 Collectors.groupingBy(
                     one -> one.queues().get(0),
-                    Collectors.summarizingLong(one -> MessageSize.payload(one.message()))))
+                    Collectors.summarizingLong(one -> MessageSize.body(one.message()))))
             .entrySet()
             .stream()
             .map(added -> askForRoom(added.getKey(), added.getValue()))
@@ -397,7 +397,7 @@ public final class Intake {
                       ? stats.bytes()
                       : stats.delayed() == 0
                           ? details.readyBytes()
-                          : details.bytes() - details.unackedBytes();
+                          : details.bodyBytes() - details.unackedBytes();
               if (!target.isStream()
                   && limits.dropsAt(
                       stats.ready() + stats.delayed() + added.getCount(), bytes + added.getSum())) {

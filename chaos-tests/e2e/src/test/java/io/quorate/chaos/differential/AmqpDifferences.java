@@ -74,12 +74,6 @@ final class AmqpDifferences {
               "Programs for RabbitMQ 4.3 read it.",
               m -> m.is("header x-acquired-count", ABSENT, "\\d+L")),
           new Difference(
-                  "The limit `x-max-length-bytes` counts only bodies.",
-                  "It counts properties too.",
-                  "Large headers must not evade the limit.",
-                  m -> m.field().matches(CONTENTS) && m.follows("x-max-length-bytes=[24]\\b"))
-              .endingCase(),
-          new Difference(
                   "A policy skips a queue whose type lacks one of its keys. A classic queue's `x-overflow` beats an operator policy. A policy's priority can be a fraction.",
                   "Only keys of streams make a policy skip a queue. The operator policy wins. A fraction is rounded up.",
                   "Policies that a cluster has stored keep their effect after an upgrade.",

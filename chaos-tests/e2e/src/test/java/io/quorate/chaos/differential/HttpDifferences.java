@@ -87,13 +87,6 @@ final class HttpDifferences {
                   m.follows("^POST bindings/.*'a':1")
                       && m.is("location|.*properties_key", ".*~.+", ".*~.+")),
           new Difference(
-              "`message_bytes` counts bodies.",
-              "It counts properties too.",
-              "It is the size that `max-length-bytes` limits.",
-              m ->
-                  m.is("message_bytes(_ready|_persistent)?", "\\d+", "\\d+")
-                      && Long.parseLong(m.quorate()) * 3 == Long.parseLong(m.rabbitMq()) * 4),
-          new Difference(
               "`head_message_timestamp` needs a `timestamp` in the message.",
               "If the message has none, it is the time of its arrival.",
               "Few publishers set a timestamp.",

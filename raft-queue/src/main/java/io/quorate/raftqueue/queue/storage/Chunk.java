@@ -26,6 +26,9 @@ final class Chunk {
   /** A chunk with this size accepts no further messages. */
   static final long FULL_BYTES = 384 << 10;
 
+  /** See {@link #extra}. */
+  static final int UNKNOWN = 0;
+
   private static final int INITIAL_CAPACITY = 8;
   private static final @Nullable SlotNumbers[] NO_COLUMNS = new SlotNumbers[0];
   private static final @Nullable Object[] EMPTY = new Object[0];
@@ -42,6 +45,15 @@ final class Chunk {
   private int size;
 
   private @Nullable SlotNumbers sizes;
+
+  /**
+   * What each message takes beside its body while {@link #extras} is null, which varies less than
+   * the body does. It is {@link #UNKNOWN} for a message that an earlier release has paged out. Only
+   * a leader's decisions use it, so it is no part of the digest.
+   */
+  private int extra;
+
+  private @Nullable SlotNumbers extras;
   private @Nullable SlotNumbers deliveryCounts;
 
   /** By {@link Column}, up to the last one in use; null without a value. */
@@ -95,6 +107,8 @@ final class Chunk {
     slots = other.slots == EMPTY ? EMPTY : other.slots.clone();
     size = other.size;
     sizes = other.sizes == null ? null : other.sizes.copy();
+    extra = other.extra;
+    extras = other.extras == null ? null : other.extras.copy();
     deliveryCounts = other.deliveryCounts == null ? null : other.deliveryCounts.copy();
     columns = other.columns == NO_COLUMNS ? NO_COLUMNS : other.columns.clone();
     for (int column = 0; column < columns.length; column++) {
@@ -223,6 +237,47 @@ final class Chunk {
     return sizes != null;
   }
 
+  int extra(int slot) {
+    return extras == null ? extra : (int) extras.get(slot);
+  }
+
+  boolean extrasDiffer() {
+    return extras != null;
+  }
+
+  /** Bytes of the body of a message; 0 if they are unknown. */
+  int bodySize(int slot) {
+    int beside = extra(slot);
+    return beside == UNKNOWN ? 0 : size(slot) - beside;
+  }
+
+  long bodyBytes() {
+    if (extras == null) {
+      return extra == UNKNOWN ? 0 : bytes - (long) count * extra;
+    }
+    long sum = 0;
+    for (int slot = next(0); slot >= 0; slot = next(slot + 1)) {
+      sum += bodySize(slot);
+    }
+    return sum;
+  }
+
+  /** Bytes of body and properties of a message whose body has an unknown size; else 0. */
+  long unmeasuredSize(int slot) {
+    return extra(slot) == UNKNOWN ? Totals.payload(size(slot), 1) : 0;
+  }
+
+  long unmeasuredBytes() {
+    if (extras == null) {
+      return extra == UNKNOWN ? Totals.payload(bytes, count) : 0;
+    }
+    long sum = 0;
+    for (int slot = next(0); slot >= 0; slot = next(slot + 1)) {
+      sum += unmeasuredSize(slot);
+    }
+    return sum;
+  }
+
   int deliveryCount(int slot) {
     return deliveryCounts == null ? 0 : (int) deliveryCounts.get(slot);
   }
@@ -267,7 +322,8 @@ final class Chunk {
       return 0;
     }
     long bytes = pages == null ? 0 : pages.heapBytes();
-    bytes += SlotNumbers.heapBytes(sizes) + SlotNumbers.heapBytes(deliveryCounts);
+    bytes += SlotNumbers.heapBytes(sizes) + SlotNumbers.heapBytes(extras);
+    bytes += SlotNumbers.heapBytes(deliveryCounts);
     for (SlotNumbers values : columns) {
       bytes += Integer.BYTES + SlotNumbers.heapBytes(values);
     }
@@ -278,14 +334,21 @@ final class Chunk {
    * Adds a message after the last.
    *
    * @param content a {@link Message} or {@link SharedMessage}; null if it is in the page
+   * @param messageExtra see {@link #extra}
    */
-  void add(int slot, @Nullable Object content, int messageSize, int deliveryCount) {
+  void add(
+      int slot, @Nullable Object content, int messageSize, int messageExtra, int deliveryCount) {
     end = slot + 1;
     live[slot >> 6] |= 1L << slot;
     if (content != null) {
       put(slot, content);
     }
-    putSize(slot, messageSize);
+    if (count == 0) {
+      size = messageSize;
+      extra = messageExtra;
+    }
+    sizes = with(sizes, size, slot, messageSize);
+    extras = with(extras, extra, slot, messageExtra);
     count++;
     bytes += messageSize;
     digest += digest(slot);
@@ -294,18 +357,18 @@ final class Chunk {
     }
   }
 
-  private void putSize(int slot, int messageSize) {
-    if (count == 0 && sizes == null) {
-      size = messageSize;
-    } else if (sizes == null && messageSize != size) {
-      sizes = new SlotNumbers();
-      for (int earlier = 0; earlier < slot; earlier++) {
-        sizes.set(earlier, size);
-      }
+  /** Adds the value of the last slot. Returns null for as long as all slots have the usual one. */
+  private static @Nullable SlotNumbers with(
+      @Nullable SlotNumbers differing, int usual, int slot, int value) {
+    if (differing == null && value == usual) {
+      return null;
     }
-    if (sizes != null) {
-      sizes.set(slot, messageSize);
+    SlotNumbers values = differing == null ? new SlotNumbers() : differing;
+    for (int earlier = 0; differing == null && earlier < slot; earlier++) {
+      values.set(earlier, usual);
     }
+    values.set(slot, value);
+    return values;
   }
 
   private static int capacity(int slot) {

@@ -43,7 +43,7 @@ public final class MessageCollector {
     long own = entry.nextPosition();
     entry.skipTo(own + 1);
     Chunk chunk = chunkFor(own, page);
-    chunk.add(chunk.slot(own), null, source.size(slot), 0);
+    chunk.add(chunk.slot(own), null, source.size(slot), source.extra(slot), 0);
     values.forEach((column, value) -> chunk.setValue(column, chunk.slot(own), value));
     if (page != null) {
       place(chunk.slot(own), page, sourcePlaces.recordSlot(slot));

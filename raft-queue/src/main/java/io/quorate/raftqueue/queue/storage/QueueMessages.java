@@ -26,6 +26,8 @@ public final class QueueMessages {
   private long nextPosition;
   private long count;
   private long bytes;
+  private long bodyBytes;
+  private long unmeasuredBytes;
 
   /** Bytes of chunks in memory that are not being written. */
   private long evictableBytes;
@@ -86,7 +88,17 @@ public final class QueueMessages {
 
   /** Bytes of bodies and properties of all messages. */
   public long payload() {
-    return bytes - count * (Totals.MESSAGE_OVERHEAD + Totals.FLAG_BYTES);
+    return Totals.payload(bytes, count);
+  }
+
+  /** The sum of {@link #bodySize}. */
+  public long bodyBytes() {
+    return bodyBytes;
+  }
+
+  /** Bytes of bodies and properties of the messages that {@link #bodyBytes} leaves out. */
+  public long unmeasuredBytes() {
+    return unmeasuredBytes;
   }
 
   /** Estimates what the messages take on disk. */
@@ -162,12 +174,20 @@ public final class QueueMessages {
     return message == null ? null : new QueuedMessage(position, message, chunk.deliveryCount(slot));
   }
 
-  /** Bytes of body and properties of a message, as {@code x-max-length-bytes} counts them. */
+  /** Bytes of body and properties of a message. */
   public long payload(long position) {
     Chunk chunk = index.find(position);
-    return chunk == null
-        ? 0
-        : chunk.size(chunk.slot(position)) - Totals.MESSAGE_OVERHEAD - Totals.FLAG_BYTES;
+    return chunk == null ? 0 : Totals.payload(chunk.size(chunk.slot(position)), 1);
+  }
+
+  /**
+   * Bytes of the body of a message, as {@code x-max-length-bytes} counts them. An earlier release
+   * has not noted them for what it paged out. Such a message counts as empty, so that the limit
+   * never drops more than it should.
+   */
+  public long bodySize(long position) {
+    Chunk chunk = index.find(position);
+    return chunk == null ? 0 : chunk.bodySize(chunk.slot(position));
   }
 
   /** A message's part of {@link #bytes}; 0 if it is gone. */
@@ -309,7 +329,11 @@ public final class QueueMessages {
       chunk = index.writable(chunk);
     }
     long before = chunk.digest;
-    chunk.add(chunk.slot(position), content, size, deliveryCount);
+    Message message =
+        content instanceof SharedMessage shared ? shared.message() : (Message) content;
+    int bodySize = message.getBody().size();
+    chunk.add(chunk.slot(position), content, size, size - bodySize, deliveryCount);
+    bodyBytes += bodySize;
     totals.digest.add(chunk.digest - before);
     count++;
     totals.messages++;
@@ -328,6 +352,8 @@ public final class QueueMessages {
     count += chunk.count();
     totals.messages += chunk.count();
     bytes += chunk.bytes;
+    bodyBytes += chunk.bodyBytes();
+    unmeasuredBytes += chunk.unmeasuredBytes();
     totals.bytes += chunk.bytes;
     totals.digest.add(chunk.digest);
     if (chunk.pages != null) {
@@ -396,6 +422,8 @@ public final class QueueMessages {
     count--;
     totals.messages--;
     bytes -= size;
+    bodyBytes -= chunk.bodySize(slot);
+    unmeasuredBytes -= chunk.unmeasuredSize(slot);
     totals.bytes -= size;
     if (!chunk.resident) {
       totals.pagedMessages--;
@@ -536,6 +564,8 @@ public final class QueueMessages {
     count -= chunk.count();
     totals.messages -= chunk.count();
     bytes -= chunk.bytes;
+    bodyBytes -= chunk.bodyBytes();
+    unmeasuredBytes -= chunk.unmeasuredBytes();
     totals.bytes -= chunk.bytes;
     totals.digest.add(-chunk.digest);
     if (chunk.resident) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class SnapshotReader {
 
   /** A shared message in a record of its own, as the levels below 4 write it. */
-  private record PagedMessage(Page page, int size) {}
+  private record PagedMessage(Page page, int size, int extra) {}
 
   private final MessageStore store;
   private final List<PageFile> files = new ArrayList<>();
@@ -65,7 +65,8 @@ public final class SnapshotReader {
               messageCount++,
               new PagedMessage(
                   page(record.getSharedPage().getPage().toBuilder().setMessages(1).build(), true),
-                  record.getSharedPage().getSize()));
+                  record.getSharedPage().getSize(),
+                  record.getSharedPage().getExtra()));
       case PAGE_FILE -> files.add(store.pages().openSnapshotFile(record.getPageFile().getName()));
       case ENTRIES -> readEntries(record.getEntries());
       case CHUNK -> readChunk(record.getChunk());
@@ -162,7 +163,7 @@ public final class SnapshotReader {
         paged = new Chunk(queue, position);
         pagedPlaces = new Places<>();
       }
-      paged.add(paged.slot(position), null, stored.size(), deliveryCount);
+      paged.add(paged.slot(position), null, stored.size(), stored.extra(), deliveryCount);
       pagedPlaces.put(paged.slot(position), stored.page(), 0);
     } else {
       addPaged();
@@ -214,7 +215,10 @@ public final class SnapshotReader {
         check(
             record.getSizesCount() == 1 || index < record.getSizesCount(), queue, "missing sizes");
         int size = record.getSizes(record.getSizesCount() == 1 ? 0 : index);
-        chunk.add(slot, null, size, 0);
+        int extras = record.getExtrasCount();
+        check(extras <= 1 || index < extras, queue, "missing sizes");
+        int extra = extras == 0 ? Chunk.UNKNOWN : record.getExtras(extras == 1 ? 0 : index);
+        chunk.add(slot, null, size, extra, 0);
         index++;
       }
     }
@@ -292,7 +296,9 @@ public final class SnapshotReader {
     }
     Page page = new Page(true);
     page.moveTo(written.get(0));
-    messages.put(number, new PagedMessage(page, shared.size()));
+    messages.put(
+        number,
+        new PagedMessage(page, shared.size(), shared.size() - shared.message().getBody().size()));
     return page;
   }
 }

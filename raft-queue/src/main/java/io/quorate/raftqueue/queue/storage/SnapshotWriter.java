@@ -90,7 +90,7 @@ public final class SnapshotWriter {
         for (int slot = chunk.next(0); slot >= 0; slot = chunk.next(slot + 1)) {
           entries.addPositions(chunk.first + slot);
           entries.addMessageNumbers(
-              number(places == null ? chunk.content(slot) : places.page(slot), chunk.size(slot)));
+              number(places == null ? chunk.content(slot) : places.page(slot), chunk, slot));
           entries.addDeliveryCounts(chunk.deliveryCount(slot));
           addValues(
               chunk,
@@ -158,6 +158,9 @@ public final class SnapshotWriter {
       if (chunk.sizesDiffer() || record.getSizesCount() == 0) {
         record.addSizes(chunk.size(slot));
       }
+      if (chunk.extrasDiffer() || record.getExtrasCount() == 0) {
+        record.addExtras(chunk.extra(slot));
+      }
       if (chunk.deliveryCount(slot) != 0) {
         record.addRequeuedSlots(slot).addDeliveryCounts(chunk.deliveryCount(slot));
       }
@@ -182,9 +185,7 @@ public final class SnapshotWriter {
       Places<Page> places = pages.places();
       for (int slot = chunk.next(0); slot >= 0; slot = chunk.next(slot + 1)) {
         if (places.page(slot) != own) {
-          record
-              .addSharedSlots(slot)
-              .addMessageNumbers(number(places.page(slot), chunk.size(slot)));
+          record.addSharedSlots(slot).addMessageNumbers(number(places.page(slot), chunk, slot));
         }
       }
     }
@@ -215,7 +216,7 @@ public final class SnapshotWriter {
   }
 
   /** The number of a message; writes the message first if it is new. */
-  private long number(@Nullable Object content, int size) throws IOException {
+  private long number(@Nullable Object content, Chunk chunk, int slot) throws IOException {
     Long known = content instanceof Message ? null : numbers.get(content);
     if (known != null) {
       return known;
@@ -229,7 +230,11 @@ public final class SnapshotWriter {
       PageLocation.Builder place = location(page);
       write(
           SnapshotRecord.newBuilder()
-              .setSharedPage(SharedPageRecord.newBuilder().setPage(place).setSize(size)));
+              .setSharedPage(
+                  SharedPageRecord.newBuilder()
+                      .setPage(place)
+                      .setSize(chunk.size(slot))
+                      .setExtra(chunk.extra(slot))));
       numbers.put(page, messages);
     } else {
       throw new IllegalStateException("a message is neither in memory nor in a page");

@@ -90,6 +90,11 @@ final class Totals {
     return memoryBytes - messages * (MESSAGE_OVERHEAD - RECORD_OVERHEAD);
   }
 
+  /** Bytes of bodies and properties of so many messages, from what they take in memory. */
+  static long payload(long memoryBytes, long messages) {
+    return memoryBytes - messages * (MESSAGE_OVERHEAD + FLAG_BYTES);
+  }
+
   /** Bytes that a message takes in memory. */
   static int sizeOf(Message message) {
     return Math.toIntExact(

@@ -33,6 +33,17 @@ public final class StoredMessages {
                 chunk.deliveryCount(slot)));
       }
     }
+    long bodyBytes = 0;
+    for (QueuedMessage one : messages) {
+      long size = one.message().getBody().size();
+      bodyBytes += size;
+      if (queue.bodySize(one.position()) != size) {
+        throw new AssertionError("message " + one.position() + " has a wrong size of its body");
+      }
+    }
+    if (queue.bodyBytes() != bodyBytes || queue.unmeasuredBytes() != 0) {
+      throw new AssertionError("the sum of the bodies is not " + bodyBytes);
+    }
     return messages;
   }
 

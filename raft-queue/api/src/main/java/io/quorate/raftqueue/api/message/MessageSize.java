@@ -41,6 +41,11 @@ public final class MessageSize {
     return (long) message.getProperties().size() + message.getBody().size();
   }
 
+  /** What {@code x-max-length-bytes} counts in a queue, as in RabbitMQ. */
+  public static long body(Message message) {
+    return message.getBody().size();
+  }
+
   public static long payload(List<Delivery> deliveries) {
     long bytes = 0;
     for (int i = 0; i < deliveries.size(); i++) {

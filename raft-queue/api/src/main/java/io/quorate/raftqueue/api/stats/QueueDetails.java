@@ -6,9 +6,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The figures of a queue that only monitoring and bridges read. Bytes are those of bodies and
- * properties.
+ * The figures of a queue that only monitoring and bridges read. Bytes are those of bodies, as a
+ * limit of bytes counts them. Those of a stream are its size on disk.
  *
+ * @param bytes includes the properties, unlike all other sums
  * @param residentMessages those in the leader's memory; the others are paged out
  * @param memory what the resident messages take
  * @param headProperties of the oldest message, as AMQP 0-9-1 encodes them. Empty if it is paged
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record QueueDetails(
     long bytes,
+    long bodyBytes,
     long readyBytes,
     long unackedBytes,
     long residentMessages,

@@ -205,9 +205,9 @@ public record QueueStats(
     return details == null ? acked : details.count(MessageEvent.ACK);
   }
 
-  /** Bytes of bodies and properties, if the leader tells them from the rest. */
-  public long payload() {
-    return details == null ? bytes : details.bytes();
+  /** Bytes of bodies, if the leader tells them from the rest. */
+  public long bodyBytes() {
+    return details == null ? bytes : details.bodyBytes();
   }
 
   /** Bytes in the leader's memory, if it tells them from those that are paged out. */

@@ -62,6 +62,7 @@ class QueueRulesTest {
               0,
               0,
               0,
+              0,
               ByteString.EMPTY,
               0,
               events,

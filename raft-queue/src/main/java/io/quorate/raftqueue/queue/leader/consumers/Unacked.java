@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param autoAcked with auto-ack, the message: it is sent when its ack is applied
  * @param get the get that it answers, else null
  * @param sinceNanos when it was delivered or handed over
- * @param bytes of body and properties
+ * @param bytes of its body
  */
 public record Unacked(
     Consumer consumer,

@@ -270,13 +270,14 @@ public final class Deliverer {
     }
     boolean autoAck = get == null ? consumer.autoAck() : get.autoAck();
     long now = queue.context.nanoTime();
+    long bodySize = state.messages().bodySize(position);
 
     queue.states.deliver(
         state.messages(),
         position,
-        new Unacked(consumer, false, autoAck ? message : null, get, now, size),
+        new Unacked(consumer, false, autoAck ? message : null, get, now, bodySize),
         dispatch.isByGroup());
-    queue.rules.length.onTaken(size);
+    queue.rules.length.onTaken(bodySize);
     dispatch.onDelivered(queue);
     queue.progress++;
     if (autoAck) { // sent when the ack is applied, which cannot wait for room any more

@@ -4,10 +4,10 @@ import io.quorate.log.v1.KeyRule;
 import io.quorate.log.v1.Placement;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.queue.DeduplicationKeys;
 import io.quorate.raftqueue.queue.leader.messages.UnackedMessages;
 import io.quorate.raftqueue.queue.storage.Column;
-import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -102,7 +102,7 @@ final class Displacement {
     if (settings.lastValue()) {
       replace(arrival);
     }
-    long bytes = MessageStore.payload(arrival.message());
+    long bytes = MessageSize.body(arrival.message());
     long priority = arrival.placement().getPriority();
     hasPriorities |= priority != 0;
     Twins earlier = key == null ? null : twins.get(key);
@@ -170,7 +170,7 @@ final class Displacement {
       }
       lastPassed = next;
       passedMessages++;
-      passedBytes += messages.payload(next);
+      passedBytes += messages.bodySize(next);
     }
     if (messages == null || lastPassed < 0) {
       return false;

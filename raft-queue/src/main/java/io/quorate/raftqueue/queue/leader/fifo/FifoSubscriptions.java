@@ -86,9 +86,9 @@ final class FifoSubscriptions implements QueueLeader.Subscriptions {
             null,
             null,
             queue.context.nanoTime(),
-            state.messages().payload(position));
+            state.messages().bodySize(position));
     if (current == null) {
-      queue.rules.length.onTaken(state.messages().payload(position));
+      queue.rules.length.onTaken(state.messages().bodySize(position));
     }
     queue.states.handOver(state.messages(), position, message);
     return message;

@@ -27,7 +27,6 @@ import io.quorate.raftqueue.queue.leader.messages.ReadyMessages;
 import io.quorate.raftqueue.queue.leader.turns.Act;
 import io.quorate.raftqueue.queue.leader.turns.Turn;
 import io.quorate.raftqueue.queue.storage.Column;
-import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.ArrayList;
 import java.util.List;
@@ -128,7 +127,7 @@ public final class QueueRules {
 
   /** See {@code QueueLeader.place}. */
   @Nullable Placement place(Enqueue enqueue, Turn turn, boolean cannotWait) {
-    long bytes = MessageStore.payload(enqueue.getMessage());
+    long bytes = MessageSize.body(enqueue.getMessage());
     if (!enqueue.hasForwarder() && !queue.admits(Act.PUBLISH)) {
       return Placement.newBuilder().setRefused(true).build();
     }
@@ -224,7 +223,7 @@ public final class QueueRules {
   }
 
   void onEnqueued(QueueMessages messages, long position) {
-    length.onApplied(messages.payload(position), messages.value(Column.READY_AT, position) != 0);
+    length.onApplied(messages.bodySize(position), messages.value(Column.READY_AT, position) != 0);
 
     expiry.onEnqueued(messages, position);
     lastValues.onEnqueued(messages, position);
@@ -232,7 +231,7 @@ public final class QueueRules {
   }
 
   void onUnplaced(Message message, Placement placement) {
-    length.onApplied(MessageStore.payload(message), placement.getReadyAtMs() != 0);
+    length.onApplied(MessageSize.body(message), placement.getReadyAtMs() != 0);
     twins.onUnplaced(message);
   }
 
@@ -255,7 +254,7 @@ public final class QueueRules {
 
   void onDelayPassed(QueueMessages messages, long position) {
     if (messages.deliveryCount(position) > 0) { // a new leader cannot tell who has requeued it
-      length.spare(1, messages.payload(position));
+      length.spare(1, messages.bodySize(position));
     }
     expiry.onDelayPassed(messages, position);
     lastValues.onReady(messages, position);
@@ -268,7 +267,7 @@ public final class QueueRules {
    */
   void onReady(QueueMessages messages, long position, boolean isByClient) {
     if (!isByClient) {
-      length.spare(1, messages.payload(position));
+      length.spare(1, messages.bodySize(position));
     }
     expiry.onReady(messages, position);
     deliveryLimit.onReady(messages, position);

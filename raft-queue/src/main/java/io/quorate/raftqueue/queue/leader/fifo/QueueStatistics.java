@@ -215,12 +215,14 @@ final class QueueStatistics implements QueueLeader.Statistics {
       QueueMessages messages = state.messages();
       Residence residence = Residence.of(messages);
       // The sums leave out the property flags of AMQP 0-9-1, which other formats may not have.
+      long unmeasured = Math.max(0, messages.unmeasuredBytes());
       details
           .setBytes(Math.max(0, messages.payload()))
-          .setReadyBytes(Math.max(0, queue.states.readyBytes()))
-          .setUnackedBytes(Math.max(0, queue.states.unacked().bytes()))
+          .setBodyBytes(messages.bodyBytes() + unmeasured)
+          .setReadyBytes(queue.states.readyBytes() + unmeasured)
+          .setUnackedBytes(queue.states.unacked().bytes())
           .setResidentMessages(residence.messages())
-          .setResidentBytes(Math.max(0, residence.payload()))
+          .setResidentBytes(residence.bodyBytes())
           .setMemory(residence.bytes())
           .setHeadProperties(headProperties(messages));
       if (state.isPaused()) {
@@ -267,7 +269,7 @@ final class QueueStatistics implements QueueLeader.Statistics {
 
   /** Whether a limit has no room for a message of the usual size. */
   private boolean isRefusing(QueueMessages messages) {
-    long bytes = messages.payload() / Math.max(1, messages.count());
+    long bytes = messages.bodyBytes() / Math.max(1, messages.count());
     return !queue.rules.length.hasRoom(queue.settings(), 1, bytes, false)
         || queue.rules.keyLimit.isRefusing();
   }

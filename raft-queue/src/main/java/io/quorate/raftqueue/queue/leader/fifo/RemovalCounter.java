@@ -164,7 +164,7 @@ final class RemovalCounter {
   private void countUnused() {
     if (next.expires() < present.expires() && !queue.consumers().anyActive()) {
       long rest = messages.count() - queue.letterCount();
-      long restBytes = messages.payload() - queue.letterBytes();
+      long restBytes = messages.payload() - queue.letterBytes(); // with the letters' properties
       for (Part part : count.getPartsList()) {
         rest -= part.getMessages();
         restBytes -= part.getBytes();
@@ -198,6 +198,6 @@ final class RemovalCounter {
   private void leave(long position) {
     count
         .setLeaving(count.getLeaving() + 1)
-        .setLeavingBytes(count.getLeavingBytes() + messages.payload(position));
+        .setLeavingBytes(count.getLeavingBytes() + messages.bodySize(position));
   }
 }

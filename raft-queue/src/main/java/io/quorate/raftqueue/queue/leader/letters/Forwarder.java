@@ -175,7 +175,7 @@ public abstract class Forwarder {
     return count;
   }
 
-  /** Bytes of bodies and properties. */
+  /** Bytes of the bodies of all letters. */
   public long bytes() {
     return bytes;
   }
@@ -202,7 +202,7 @@ public abstract class Forwarder {
           Column.DEAD_LETTER,
           (position, key) -> {
             count++;
-            bytes += messages.payload(position);
+            bytes += messages.bodySize(position);
             if (DeadLetter.isParked(key)) {
               parked.add(1);
             }
@@ -239,7 +239,7 @@ public abstract class Forwarder {
     mayHaveResumed &= count > 0;
     listLast(messages, position, false);
     count++;
-    bytes += messages.payload(position);
+    bytes += messages.bodySize(position);
   }
 
   /** Lists the letter with the highest number, if all before it are listed. */
@@ -289,7 +289,7 @@ public abstract class Forwarder {
   /** A letter is about to be removed. */
   void onLeaving(QueueMessages messages, long position) {
     count--;
-    bytes -= messages.payload(position);
+    bytes -= messages.bodySize(position);
     if (DeadLetter.isParked(messages.value(Column.DEAD_LETTER, position))) {
       parked.add(-1);
     }

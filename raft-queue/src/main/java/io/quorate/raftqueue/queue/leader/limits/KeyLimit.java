@@ -5,12 +5,12 @@ import io.quorate.log.v1.KeyRule;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.DeduplicationKeys;
 import io.quorate.raftqueue.queue.KeyedMessages;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.turns.QueueContext;
-import io.quorate.raftqueue.queue.storage.MessageStore;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,7 +50,7 @@ public final class KeyLimit {
     long proposed = length.proposed(); // they are taken to be like this one
     long own = bytesOfColumns(enqueue, settings);
     if (own > 0
-        && length.wouldDrop(settings, MessageStore.payload(enqueue.getMessage()))
+        && length.wouldDrop(settings, MessageSize.body(enqueue.getMessage()))
         && enqueue.getDelayMs() == 0) {
       if (hasRetainedMessages() && !isLostIfRefused(enqueue)) {
         logRefusal("it has as many retained MQTT messages as it may: remove some");

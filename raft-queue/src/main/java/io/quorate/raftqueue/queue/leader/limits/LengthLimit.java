@@ -9,8 +9,9 @@ import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.function.LongSupplier;
 
 /**
- * The limits on the ready messages of a queue and on their bytes ({@code x-max-length}, {@code
- * x-max-length-bytes}). Depending on {@code x-overflow} they refuse new messages or drop old ones.
+ * The limits on the ready messages of a queue and on the bytes of their bodies ({@code
+ * x-max-length}, {@code x-max-length-bytes}). Depending on {@code x-overflow} they refuse new
+ * messages or drop old ones.
  */
 public final class LengthLimit {
 
@@ -199,7 +200,7 @@ public final class LengthLimit {
 
   /** Whether {@link #isExceeded} would hold if all messages were ready. */
   public static boolean mayDrop(QueueMessages messages, QueueSettings settings) {
-    return settings.dropsAt(messages.count(), messages.payload());
+    return settings.dropsAt(messages.count(), messages.bodyBytes());
   }
 
   /**

@@ -30,7 +30,7 @@ public final class PromisedRoom {
   public void onEnqueued(QueueMessages messages, long position) {
     if (pending > 0) {
       pending--;
-      length.spare(1, messages.payload(position));
+      length.spare(1, messages.bodySize(position));
     }
   }
 }

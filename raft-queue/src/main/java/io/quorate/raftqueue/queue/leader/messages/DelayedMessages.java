@@ -74,7 +74,7 @@ final class DelayedMessages {
     }
     delivered.remove(position);
     delayedCount++;
-    delayedBytes += messages.payload(position);
+    delayedBytes += messages.bodySize(position);
     delayed.add(messages, messages.chunkOf(position), readyAtMs);
     listener.onChanged(messages, position, true);
     return true;
@@ -82,7 +82,7 @@ final class DelayedMessages {
 
   private void end(QueueMessages messages, long position) {
     delayedCount--;
-    delayedBytes -= messages.payload(position);
+    delayedBytes -= messages.bodySize(position);
     listener.onChanged(messages, position, false);
   }
 

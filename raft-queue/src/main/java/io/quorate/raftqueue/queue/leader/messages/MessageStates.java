@@ -189,7 +189,7 @@ public final class MessageStates implements MessageView {
   }
 
   private void leave(QueueMessages messages, long position) {
-    unacked.leave(position, messages.payload(position));
+    unacked.leave(position, messages.bodySize(position));
     ready.remove(position);
   }
 
@@ -270,7 +270,7 @@ public final class MessageStates implements MessageView {
       return;
     }
     delayed.onHandedOver(messages, position);
-    unacked.hold(position, messages.payload(position));
+    unacked.hold(position, messages.bodySize(position));
     if (MessageGroups.hasGroup(messages, position)) {
       groups().onHeld(messages, position, isRemoval);
     }
@@ -345,7 +345,7 @@ public final class MessageStates implements MessageView {
     QueueMessages messages = source.stored();
     return messages == null
         ? 0
-        : messages.payload() - unacked.bytes() - letterBytes() - delayed.bytes();
+        : messages.bodyBytes() - unacked.bytes() - letterBytes() - delayed.bytes();
   }
 
   private LongPredicate heldBack(QueueMessages messages) {

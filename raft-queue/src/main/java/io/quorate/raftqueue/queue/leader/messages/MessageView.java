@@ -8,8 +8,7 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What features can read of the {@link MessageStates} of their queue. Bytes are those of bodies and
- * properties.
+ * What features can read of the {@link MessageStates} of their queue. Bytes are those of bodies.
  */
 public interface MessageView {
 

@@ -305,7 +305,7 @@ public final class UnackedMessages {
     return count() + count(State.LEAVING);
   }
 
-  /** Bytes of bodies and properties of those. */
+  /** Bytes of the bodies of those. */
   public long bytes() {
     return bytes;
   }
