@@ -107,6 +107,18 @@ class StreamTrashTest extends ThreeNodeFixture {
   }
 
   @Test
+  void aPlanKnowsWhichRecordsCameUnderTheSameLimit() throws Exception {
+    setPolicy("planned", "'max-length-bytes':100000");
+    declare("planned", STREAM, List.of("x".repeat(50_000)));
+    setPolicy("planned", "'max-age':'1D'");
+    publish("", "planned", "x".repeat(50_000));
+    publish("", "planned", "x".repeat(150_000));
+
+    assertThat(quorate.succeed("policy set planned ^planned$ max-length-bytes=100000 --plan"))
+        .contains("2 waiting messages", "1 of them for ever");
+  }
+
+  @Test
   void thePrintedCommandUndoesATrimAlsoAfterTheStreamIsGone() throws Exception {
     List<String> records = fill("trimmed");
 

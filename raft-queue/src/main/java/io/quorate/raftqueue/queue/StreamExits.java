@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.catalog.DropLimits;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.operation.LimitCodec;
 import io.quorate.raftqueue.stream.StreamState;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +16,14 @@ import org.jspecify.annotations.Nullable;
  * Takes the oldest records out of a stream while a {@code Retain} is applied, and does with them
  * what their {@link Exit} says.
  */
-final class StreamExits {
+public final class StreamExits {
+
+  /**
+   * Records that leave early, up to but without an offset.
+   *
+   * @param lowered the present limits that were looser when these records came
+   */
+  public record Early(long from, long before, DropLimits lowered) {}
 
   private final ShardState state;
   private final QueueState queue;
@@ -37,7 +45,11 @@ final class StreamExits {
     stream.endBlock();
     long before = Math.min(retain.getFirstOffset(), stream.nextOffset());
     if (retain.getIsByLimits()) {
-      keepEarlyRecords(before);
+      for (Early early : findEarly(stream, queue.limits(), before, timeMs)) {
+        Exit exit = Exit.RETENTION_BY_NEW_LIMIT;
+        leave(early.from(), Exit.RETENTION, null);
+        leave(early.before(), exit, labelOf(exit, early.lowered()));
+      }
       leave(before, Exit.RETENTION, null);
     } else {
       boolean isKept = retain.hasLabel() && state.level() >= Release.LEVEL_5;
@@ -47,26 +59,29 @@ final class StreamExits {
   }
 
   /**
-   * A record leaves early if it came under looser limits, and those would still keep it. A limit
-   * that has risen since counts with its present value.
+   * Which records leave early if the present limits remove those before an offset. A record does if
+   * it came under looser limits, and those would still keep it. A limit that has risen since counts
+   * with its present value.
    */
-  private void keepEarlyRecords(long before) {
-    LimitHistory history = queue.limits();
+  public static List<Early> findEarly(
+      StreamState stream, LimitHistory history, long before, long nowMs) {
+    List<Early> found = new ArrayList<>();
     List<LimitHistory.Period> periods = history.periods();
     for (int i = 0; i + 1 < periods.size(); i++) {
+      LimitHistory.Period period = periods.get(i);
       // The position of a record is its offset plus one.
       long end = Math.min(before, periods.get(i + 1).from() - 1);
-      DropLimits lowered = history.newFor(periods.get(i).from());
-      if (done < end && !lowered.equals(DropLimits.NONE)) {
-        DropLimits agreed =
-            periods.get(i).limits().loosenedBy(Objects.requireNonNull(history.present()));
-        long firstEarly = stream.firstKept(agreed.maxBytes(), agreed.maxAgeMs(), timeMs);
-        leave(Math.min(end, firstEarly), Exit.RETENTION, null);
-        leave(end, Exit.RETENTION_BY_NEW_LIMIT, labelOf(Exit.RETENTION_BY_NEW_LIMIT, lowered));
-      } else {
-        leave(end, Exit.RETENTION, null);
+      DropLimits lowered = history.newFor(period.from());
+      if (stream.firstOffset() < end && !lowered.equals(DropLimits.NONE)) {
+        DropLimits agreed = period.limits().loosenedBy(Objects.requireNonNull(history.present()));
+        long kept = stream.firstKept(agreed.maxBytes(), agreed.maxAgeMs(), nowMs);
+        long from = Math.max(period.from() - 1, kept);
+        if (from < end) {
+          found.add(new Early(from, end, lowered));
+        }
       }
     }
+    return found;
   }
 
   /** Null unless the trash takes records of this stream. */

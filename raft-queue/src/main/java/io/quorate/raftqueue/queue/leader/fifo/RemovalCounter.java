@@ -5,7 +5,6 @@ import io.quorate.link.v1.RemovalCount.Part;
 import io.quorate.link.v1.RemovalCount.Rule;
 import io.quorate.link.v1.RemovalCount.Stage;
 import io.quorate.raftqueue.api.catalog.DropLimits;
-import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.queue.Exit;
 import io.quorate.raftqueue.queue.LimitHistory;
@@ -14,7 +13,6 @@ import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.leader.limits.DeliveryLimit;
 import io.quorate.raftqueue.queue.leader.limits.Expiry;
 import io.quorate.raftqueue.queue.leader.messages.Attempts;
-import io.quorate.raftqueue.queue.leader.turns.RecordedRules;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.Objects;
@@ -43,15 +41,11 @@ final class RemovalCounter {
 
   RemovalCounter(FifoLeader queue, QueueSettings next, RemovalCount.Builder count) {
     QueueState state = Objects.requireNonNull(queue.state());
-    QueueDefinition definition = queue.definition(); // another thread can delete it
     this.queue = queue;
     this.messages = state.messages();
     this.present = queue.settings();
     this.next = next;
-    this.history =
-        definition == null
-            ? state.limits()
-            : state.limitsAfter(RecordedRules.operationFor(definition, next));
+    this.history = queue.recorded().historyWith(next);
     this.count = count;
   }
 

@@ -4,6 +4,8 @@ import io.quorate.link.v1.RemovalCount;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Retain;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.queue.LimitHistory;
+import io.quorate.raftqueue.queue.StreamExits;
 import io.quorate.raftqueue.queue.leader.context.LeaderContext;
 import io.quorate.raftqueue.queue.leader.context.Timer;
 import io.quorate.raftqueue.queue.leader.turns.Act;
@@ -116,14 +118,13 @@ public final class Retention {
   }
 
   /** What other limits would remove at once. It reads no file, so it estimates a shortening. */
-  static RemovalCount.Part forecast(StreamState stream, QueueSettings limits, long now) {
+  static List<RemovalCount.Part> forecast(
+      StreamState stream, QueueSettings limits, LimitHistory history, long now) {
     long first = Math.max(stream.firstOffset(), firstKept(stream, limits, now));
     long bytes = 0;
     for (Segment segment : stream.segments()) {
       bytes += segment.nextOffset() <= first ? segment.bytes() : 0;
     }
-    RemovalCount.Part.Builder part =
-        RemovalCount.Part.newBuilder().setRule(RemovalCount.Rule.RETENTION);
     Surplus surplus = surplus(stream.segmentFrom(first), stream.bytes() - bytes, limits, now);
     long end = first;
     if (surplus != null) {
@@ -133,10 +134,19 @@ public final class Retention {
       end = Math.max(first, segment.firstOffset() + shortened);
       bytes += (long) (segment.bytes() * surplus.share());
     }
-    return part.setMessages(end - stream.firstOffset())
-        .setBytes(bytes)
-        .setIsEstimate(end > first)
-        .build();
+    long all = end - stream.firstOffset();
+    long early =
+        StreamExits.findEarly(stream, history, end, now).stream()
+            .mapToLong(one -> one.before() - one.from())
+            .sum();
+    long earlyBytes = early == 0 ? 0 : (long) ((double) early / all * bytes);
+    RemovalCount.Part.Builder part =
+        RemovalCount.Part.newBuilder()
+            .setRule(RemovalCount.Rule.RETENTION)
+            .setIsEstimate(end > first);
+    return List.of(
+        part.setMessages(early).setBytes(earlyBytes).build(),
+        part.setMessages(all - early).setBytes(bytes - earlyBytes).setIsAskedFor(true).build());
   }
 
   /** By then a segment would be deleted if it had been closed under these limits. */

@@ -206,7 +206,8 @@ public final class StreamLeader extends ScheduledQueue
   @Override
   public long countRemovals(QueueSettings next, RemovalCount.Builder count, long maxSteps) {
     StreamState stream = Objects.requireNonNull(stream());
-    count.addParts(Retention.forecast(stream, next, context.clusterTimeMs()));
+    count.addAllParts(
+        Retention.forecast(stream, next, recorded().historyWith(next), context.clusterTimeMs()));
     count.setStage(RemovalCount.Stage.DONE);
     return stream.segments().size();
   }

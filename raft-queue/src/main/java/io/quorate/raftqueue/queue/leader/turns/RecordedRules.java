@@ -10,8 +10,10 @@ import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.operation.LimitCodec;
+import io.quorate.raftqueue.queue.LimitHistory;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,12 +57,19 @@ public final class RecordedRules {
   }
 
   /** The operation that records the limits of these settings. */
-  public static SetLimits operationFor(QueueDefinition queue, QueueSettings settings) {
+  private static SetLimits operationFor(QueueDefinition queue, QueueSettings settings) {
     return SetLimits.newBuilder()
         .setQueueId(queue.ref().id())
         .setLimits(LimitCodec.encode(DropLimits.of(settings)))
         .setOwn(LimitCodec.encode(DropLimits.ofArguments(queue)))
         .build();
+  }
+
+  /** The history that the queue, which must have a state, would have with other settings. */
+  public LimitHistory historyWith(QueueSettings next) {
+    QueueState state = Objects.requireNonNull(queue.state());
+    QueueDefinition definition = queue.definition(); // another thread can delete it
+    return definition == null ? state.limits() : state.limitsAfter(operationFor(definition, next));
   }
 
   /** Whether the queue has had other limits than those of its own arguments. */
