@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
 import { call, download, query } from './api'
 import { count, plural } from './format'
+import { type Impact, Removals, isHarmful, makeChange } from './impact'
 import { Dialog, Form, Problem, Section, Table } from './parts'
 
 interface Report {
@@ -8,6 +9,7 @@ interface Report {
   changed: string[]
   refused: string[]
   warnings: string[]
+  impact?: Impact
 }
 
 interface File {
@@ -43,11 +45,12 @@ function decode(bytes: Uint8Array): string {
 
 /** What a file would change, before it does. */
 function Plan({ file, onClose }: { file: File; onClose: () => void }) {
-  const { counts, changed, refused, warnings } = file.report
+  const { counts, changed, refused, warnings, impact } = file.report
   const kinds = Object.entries(counts).filter(([, one]) => one.created + one.changed + one.unchanged > 0)
   const total = kinds.reduce((sum, [, one]) => sum + one.created + one.changed, 0)
   const run = async () => {
-    await call('POST', 'definitions' + query({ skip_refused: refused.length > 0 || undefined }), file.text)
+    const address = 'definitions' + query({ skip_refused: refused.length > 0 || undefined, 'offer-undo': true })
+    await makeChange(`${file.name} is imported.`, impact, async () => (await call<Report>('POST', address, file.text)).impact)
     onClose()
   }
   return (
@@ -67,8 +70,8 @@ function Plan({ file, onClose }: { file: File; onClose: () => void }) {
       <List title="Replaced" texts={changed} />
       <List title="Impossible here, and left out" texts={refused} />
       <List title="Notes" texts={warnings} />
-      <p class="quiet">{total === 0 ? 'Nothing would change.' : 'Nothing is deleted.'}</p>
-      {total > 0 && <Form action={run} submit={`Import ${plural(total, 'definition')}`} onCancel={onClose} />}
+      {isHarmful(impact) ? <Removals impact={impact} /> : <p class="quiet">{total === 0 ? 'Nothing would change.' : 'Nothing is deleted.'}</p>}
+      {total > 0 && <Form action={run} danger={isHarmful(impact)} submit={`Import ${plural(total, 'definition')}`} onCancel={onClose} />}
     </Dialog>
   )
 }

@@ -1,7 +1,8 @@
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { type Me, call, hasTag, path, query, useFigures } from './api'
 import { parseSettings, plural, settingLines, settingText } from './format'
-import { Choice, Dialog, Form, Lines, Problem, Question, Table, Text } from './parts'
+import { type Impact, Removals, isHarmful, makeChange, policyAddress } from './impact'
+import { Choice, Dialog, Form, Lines, Problem, Table, Text } from './parts'
 
 interface Policy {
   vhost: string
@@ -38,12 +39,25 @@ function Editor({ policy, vhosts, onClose }: { policy?: Policy; vhosts: string[]
   const [applyTo, setApplyTo] = useState(policy?.['apply-to'] ?? 'queues')
   const [priority, setPriority] = useState(String(policy?.priority ?? 0))
   const [settings, setSettings] = useState(settingLines(policy?.definition ?? {}))
-  const save = async () => {
-    await call('PUT', 'policies/' + path(vhost, name), { pattern, 'apply-to': applyTo, priority: Number(priority), definition: parseSettings(settings) })
+  const [plan, setPlan] = useState<Impact>()
+  const put = (isPlan: boolean) =>
+    call<Impact>('PUT', policyAddress(vhost, name) + query({ dry_run: isPlan || undefined }), { pattern, 'apply-to': applyTo, priority: Number(priority), definition: parseSettings(settings) })
+  const apply = async () => {
+    await makeChange(`The policy ${name} is saved.`, plan, () => put(false))
     onClose()
   }
-  return (
-    <Dialog title={policy ? `Policy ${policy.name}` : 'New policy'} onClose={onClose}>
+  const save = async () => {
+    const impact = await put(true)
+    return isHarmful(impact) ? setPlan(impact) : apply()
+  }
+  const title = policy ? `Policy ${policy.name}` : 'New policy'
+  return plan ? (
+    <Dialog key="question" title={title} onClose={onClose}>
+      <Removals impact={plan} />
+      <Form action={apply} submit="Save and remove the messages" danger onCancel={() => setPlan(undefined)} />
+    </Dialog>
+  ) : (
+    <Dialog title={title} onClose={onClose}>
       <Form action={save} submit="Save" onCancel={onClose}>
         {!policy && vhosts.length > 1 && <Choice label="Virtual host" value={vhost} onValue={setVhost} options={vhosts} />}
         {!policy && <Text label="Name" value={name} onValue={setName} required />}
@@ -55,6 +69,27 @@ function Editor({ policy, vhosts, onClose }: { policy?: Policy; vhosts: string[]
         </div>
         <Lines label="Settings" value={settings} onValue={setSettings} rows={4} hint="One a line, such as message-ttl = 60000 or max-length = 100000." required />
       </Form>
+    </Dialog>
+  )
+}
+
+function Deletion({ policy, onClose }: { policy: Policy; onClose: () => void }) {
+  const address = policyAddress(policy.vhost, policy.name)
+  const [plan, setPlan] = useState<Impact>()
+  const [error, setError] = useState<Error>()
+  useEffect(() => {
+    call<Impact>('DELETE', address + query({ dry_run: true })).then(setPlan, setError)
+  }, [])
+  const run = async () => {
+    await makeChange(`The policy ${policy.name} is deleted.`, plan, () => call<Impact>('DELETE', address))
+    onClose()
+  }
+  return (
+    <Dialog title={`Delete policy ${policy.name}?`} onClose={onClose}>
+      <p>It matches <Matches vhost={policy.vhost} pattern={policy.pattern} appliesTo={policy['apply-to']} />. Its settings no longer apply there.</p>
+      <Problem error={error} />
+      {isHarmful(plan) && <Removals impact={plan} />}
+      {plan ? <Form action={run} submit="Delete" danger onCancel={onClose} /> : !error && <p role="status">Counting messages …</p>}
     </Dialog>
   )
 }
@@ -92,11 +127,7 @@ export function Policies({ me }: { me: Me }) {
         ]}
       />
       {edited && <Editor policy={edited === 'new' ? undefined : edited} vhosts={vhosts} onClose={close} />}
-      {removed && (
-        <Question title={`Delete policy ${removed.name}?`} submit="Delete" action={() => call('DELETE', 'policies/' + path(removed.vhost, removed.name))} onClose={close}>
-          It matches <Matches vhost={removed.vhost} pattern={removed.pattern} appliesTo={removed['apply-to']} />. Its settings no longer apply there.
-        </Question>
-      )}
+      {removed && <Deletion policy={removed} onClose={close} />}
     </>
   )
 }

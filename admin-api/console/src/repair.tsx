@@ -2,6 +2,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { type Queue, call, path } from './api'
 import { count, duration, plural } from './format'
 import { Dialog, Form, Problem, Section, Table, Text } from './parts'
+import { type Removed, offerUndo } from './undo'
 
 /** Positions, or all messages of a queue. */
 export type Chosen = Set<number> | 'all'
@@ -12,7 +13,7 @@ export const MAX_CHOSEN = 1000
 const ACTIONS = {
   retry: { verb: 'Retry', done: 'retried', effect: 'Each dead letter goes back to the queue that has dropped it.' },
   move: { verb: 'Move', done: 'moved', effect: 'They are ready at once, at the end of that queue. None is lost or doubled.' },
-  delete: { verb: 'Delete', done: 'deleted', effect: 'They are lost, and do not become dead letters.' },
+  delete: { verb: 'Delete', done: 'deleted', effect: 'They do not become dead letters.' },
 }
 
 type Action = keyof typeof ACTIONS
@@ -24,6 +25,8 @@ interface Result {
   skipped_total: number
   next_position?: number
   last_position: number
+  deletion_ms?: number
+  undo?: Removed
 }
 
 const MAX_NAMED = 20
@@ -32,12 +35,13 @@ const MAX_NAMED = 20
 async function repair(address: string, request: object, onPart: (sum: Result) => boolean = () => true) {
   let sum = await call<Result>('POST', address, request)
   while (onPart(sum) && sum.next_position) {
-    const part = await call<Result>('POST', address, { ...request, from_position: sum.next_position, last_position: sum.last_position })
+    const part = await call<Result>('POST', address, { ...request, from_position: sum.next_position, last_position: sum.last_position, deletion_ms: sum.deletion_ms })
     const targets = new Map(Object.entries(sum.targets))
     Object.entries(part.targets).forEach(([name, more]) => targets.set(name, (targets.get(name) ?? 0) + more))
     sum = {
       ...part,
       messages: sum.messages + part.messages,
+      undo: part.undo?.entry || part.undo?.obstacle ? part.undo : sum.undo,
       targets: Object.fromEntries(targets),
       skipped: [...sum.skipped, ...part.skipped].slice(0, MAX_NAMED),
       skipped_total: sum.skipped_total + part.skipped_total,
@@ -73,6 +77,9 @@ function Repair({ vhost, queue, action, chosen, onClose }: { vhost: string; queu
     // messages that have come since the count are not among those agreed to
     await repair(address + action, { ...messages, to, last_position: chosen === 'all' ? plan!.last_position : 0 }, (sum) => {
       setResult(sum)
+      if (sum.undo) {
+        offerUndo(`Deleted ${plural(sum.messages, 'message')} of ${queue}.`, [sum.undo])
+      }
       return !run.isClosed
     })
   }
@@ -85,6 +92,7 @@ function Repair({ vhost, queue, action, chosen, onClose }: { vhost: string; queu
   return (
     <Dialog title={`${verb} messages`} onClose={close}>
       <p class="quiet">Of the queue <bdi>{queue}</bdi>. {!isComplete && effect}</p>
+      {action === 'delete' && plan && !result && (plan.undo?.obstacle ? <p class="problem">This cannot be undone, because {plan.undo.obstacle}.</p> : <p>They go to the trash.</p>)}
       <Problem error={error} />
       <p role="status">{result ? `${plural(result.messages, 'message')} ${done}${isComplete ? '.' : ' so far.'}` : !plan ? !error && 'Counting messages …' : plan.messages === 0 && `No message can be ${done}.`}</p>
       {shown && <Details result={shown} />}

@@ -19,7 +19,7 @@ interface Offer {
   obstacle?: string
 }
 
-let show: (offer?: Offer) => void = () => {}
+let show: (offer?: Shown) => void = () => {}
 
 /** The offer outlasts the screen that has made it, because a deletion leaves the page of its queue. */
 export function offerUndo(text: string, removed: Removed[], hasVhost = false) {
@@ -67,15 +67,42 @@ function Undo({ offer }: { offer: Offer }) {
   )
 }
 
-/** Offers to undo the last purge or deletion, on every screen, until it is dismissed. */
+/** The offer for a change of policies. Its action returns the entries whose restore it has begun. */
+interface Reversal {
+  text: string
+  obstacle?: string
+  action: () => Promise<string[]>
+}
+
+let reversals = 0
+
+export const offerReversal = (reversal: Reversal) => show({ ...reversal, number: ++reversals })
+
+function Reverse({ offer }: { offer: Reversal }) {
+  const [ids, setIds] = useState<string[]>()
+  if (ids) {
+    return <><span>The policies are as before.</span>{ids.length > 0 && <Progress ids={ids} />}</>
+  }
+  return (
+    <>
+      <span>{offer.text}</span>
+      {offer.obstacle && <span class="problem">A part of this cannot be undone, because {offer.obstacle}.</span>}
+      <Form action={async () => setIds(await offer.action())} submit="Undo" />
+    </>
+  )
+}
+
+type Shown = Offer | (Reversal & { number: number })
+
+/** Offers to undo the last removal, on every screen, until it is dismissed. */
 export function UndoBar() {
-  const [offer, setOffer] = useState<Offer>()
+  const [offer, setOffer] = useState<Shown>()
   useEffect(() => {
     show = setOffer
   }, [])
   return offer ? (
     <div class="bar undo" role="group" aria-label="Last removal" aria-live="polite">
-      <Undo key={offer.ids.join()} offer={offer} />
+      {'action' in offer ? <Reverse key={offer.number} offer={offer} /> : <Undo key={offer.ids.join()} offer={offer} />}
       <a href={link('trash')}>Open the trash</a>
       <button type="button" onClick={() => setOffer(undefined)}>Dismiss</button>
     </div>

@@ -26,6 +26,7 @@ public record QueueRepairs(Services services, UserDefinition user, String vhost,
    * A {@link Repair.Result} as both APIs name it.
    *
    * @param nextPosition null if the repair is complete
+   * @param deletionMs null unless the repair is a deletion, as {@code undo}
    */
   public record RepairView(
       long messages,
@@ -34,8 +35,8 @@ public record QueueRepairs(Services services, UserDefinition user, String vhost,
       long skippedTotal,
       @Nullable Long nextPosition,
       long lastPosition,
-      long deletionMs,
-      UndoOffer undo) {}
+      @Nullable Long deletionMs,
+      @Nullable UndoOffer undo) {}
 
   /** After this time a call tells where to continue, so that its caller sees progress. */
   private static final long CALL_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -116,8 +117,8 @@ public record QueueRepairs(Services services, UserDefinition user, String vhost,
                     result.skippedTotal(),
                     result.next() == 0 ? null : result.next(),
                     result.last(),
-                    deletion == null ? 0 : deletion.timeMs(),
-                    undo));
+                    deletion == null ? null : deletion.timeMs(),
+                    deletion == null ? null : undo));
   }
 
   /** The line of the call has only what was asked for. */

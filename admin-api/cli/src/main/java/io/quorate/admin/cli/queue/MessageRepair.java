@@ -104,8 +104,7 @@ final class MessageRepair {
       }
       all.setMessages(all.getMessages() + part.getMessages())
           .setSkippedTotal(all.getSkippedTotal() + part.getSkippedTotal())
-          .setLastPosition(part.getLastPosition())
-          .setDeletionMs(part.getDeletionMs());
+          .setLastPosition(part.getLastPosition());
       if (!part.getUndo().equals(UndoOffer.getDefaultInstance())) {
         all.setUndo(part.getUndo());
       }

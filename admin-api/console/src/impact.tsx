@@ -1,0 +1,85 @@
+import { ApiError, call, forEach, path } from './api'
+import { count } from './format'
+import { type Entry, TRASH, restore } from './trash'
+import { offerReversal } from './undo'
+
+/** A policy as it was before a change. */
+interface FormerPolicy {
+  vhost: string
+  name: string
+  operator: boolean
+  missing: boolean
+  pattern: string
+  applies_to: string
+  priority: number
+  definition?: Record<string, unknown>
+}
+
+/** What a change of policies removes from queues. */
+export interface Impact {
+  text: string
+  removals: { vhost: string; queue: string; text: string; fate: string; obstacle: string; cause: string; entry: string }[]
+  omitted_removals: number
+  former_policies: FormerPolicy[]
+}
+
+const MAX_SHOWN = 20
+
+export const isHarmful = (impact?: Impact): impact is Impact => impact !== undefined && impact.removals.length > 0
+
+export const policyAddress = (vhost: string, name: string, isOperator = false) => `quorate/v1/${isOperator ? 'operator-policies' : 'policies'}/${path(vhost, name)}`
+
+/** Sets a policy as it was, or deletes one that was new. */
+async function restorePolicy({ vhost, name, operator, missing, pattern, applies_to, priority, definition }: FormerPolicy) {
+  const address = policyAddress(vhost, name, operator)
+  try {
+    await (missing ? call('DELETE', address) : call('PUT', address, { pattern, 'apply-to': applies_to, priority, definition }))
+  } catch (error) {
+    // an earlier attempt may have deleted it
+    if (!(missing && error instanceof ApiError && error.status === 404)) {
+      throw error
+    }
+  }
+}
+
+const entries = async () => (await call<{ entries: Entry[] }>('GET', TRASH)).entries
+
+/**
+ * Makes a change, and offers to undo it if it removes messages. Some of them reach the trash later, so Undo takes the entries that have grown since.
+ *
+ * @param plan what the user has agreed to
+ */
+export async function makeChange(done: string, plan: Impact | undefined, change: () => Promise<Impact | undefined>) {
+  const before = isHarmful(plan) ? new Map((await entries()).map((one) => [one.id, one.messages])) : undefined
+  const impact = await change()
+  if (!isHarmful(impact)) {
+    return
+  }
+  const isFilled = (entry: Entry) =>
+    impact.removals.some((one) => one.entry === entry.id || (before && one.vhost === entry.vhost && one.queue === entry.queue && one.cause === entry.cause && entry.messages > (before.get(entry.id) ?? 0)))
+  const action = async () => {
+    // the policies come first, because a queue that still has the limit takes no message back
+    for (const policy of impact.former_policies) {
+      await restorePolicy(policy)
+    }
+    const ids = (await entries()).filter((one) => one.state !== 'yielded' && isFilled(one)).map((one) => one.id).reverse()
+    await forEach(ids, (id) => `Entry ${id}`, (id) => restore(id), 1)
+    return ids
+  }
+  offerReversal({ text: `${done} This will ${impact.text}.`, obstacle: impact.removals.find((one) => one.obstacle)?.obstacle, action })
+}
+
+export function Removals({ impact }: { impact: Impact }) {
+  const further = Math.max(0, impact.removals.length - MAX_SHOWN) + impact.omitted_removals
+  return (
+    <div role="alert">
+      <strong>This will {impact.text}.</strong>
+      <ul class="matches">
+        {impact.removals.slice(0, MAX_SHOWN).map((one, i) => (
+          <li key={i} class={one.fate === 'gone' ? 'problem' : 'warning'}><bdi>{one.queue}</bdi>{one.vhost !== '/' && <> in <bdi>{one.vhost}</bdi></>}: {one.text}.</li>
+        ))}
+        {further > 0 && <li class="warning">and {count(further)} more</li>}
+      </ul>
+    </div>
+  )
+}
