@@ -141,6 +141,9 @@ await focus('Cancel')
 await check('repair-delete')
 await button('Delete 47 messages').click()
 await button('Close').click()
+await button('Undo').waitFor()
+await button('Dismiss').click()
+await api('DELETE', 'quorate/v1/trash/' + (await api('GET', 'quorate/v1/trash')).entries.find((one) => one.cause === 'messages_deleted').id)
 await text('The queue is empty.')
 await button('Resume').click()
 await button('Pause').waitFor()
@@ -195,6 +198,27 @@ await button('Delete … console').click()
 await text('1 queue')
 await button('Delete').click()
 await page.getByText('max-length = 1000').waitFor({ state: 'detached' })
+
+// ---- a policy that removes messages asks first, and can be undone
+await api('PUT', 'queues/%2F/slipped', { durable: true })
+for (const payload of ['a', 'b', 'c']) {
+  await api('POST', 'exchanges/%2F/amq.default/publish', { routing_key: 'slipped', payload, payload_encoding: 'string', properties: {} })
+}
+await button('New policy').click()
+await page.getByLabel('Name', { exact: true }).fill('slip')
+await page.getByLabel('Pattern').fill('^slipped$')
+await page.getByLabel('Settings').fill('max-length = 1')
+await button('Save').click()
+await text('This will remove 2 waiting messages from 1 queue.')
+await focus('Cancel')
+await check('policy-impact')
+await button('Save and remove the messages').click()
+await button('Undo').click()
+await text('Restored 2 of 2 messages.')
+assert.ok(!(await api('GET', 'policies')).some((one) => one.name === 'slip'))
+await button('Dismiss').click()
+await api('DELETE', 'queues/%2F/slipped?forever=true')
+await api('DELETE', 'quorate/v1/trash/' + (await api('GET', 'quorate/v1/trash?queue=slipped')).entries[0].id)
 
 // ---- a stream is read from an offset; a named consumer has a lag
 
