@@ -300,7 +300,7 @@ class EveryCommandTest {
           prefix
               + (command.name().matches("add|declare")
                   ? "new" + System.nanoTime()
-                  : group.equals("queue") ? "orders" : "shop");
+                  : group.matches("queue|trash") ? "orders" : "shop");
       // With --shard, 'queue quarantine' takes the number of a queue.
       case "QUEUE" ->
           command.name().equals("quarantine") && prefix.isEmpty() ? "1" : prefix + "orders";

@@ -271,8 +271,7 @@ class TypedWordsTest {
     assertThat(done("vhost", "delete", "--", name).lines())
         .satisfiesExactly(
             line -> assertThat(line).isEqualTo("vhost " + name + " is deleted"),
-            line ->
-                assertThat(line).contains("quorate trash restore --deleted-vhost --all --vhost="));
+            line -> assertThat(line).matches("to undo this: quorate trash restore --id d-[0-9]+"));
   }
 
   @ParameterizedTest
