@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
+import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -124,6 +125,37 @@ class ShovelIT {
     Side remote = new Side(theirs.api, theirs.uri, theirs.connection);
     assertThat(observe(ours, remote, "push", TO_AMQP_10))
         .containsExactlyElementsOf(observe(theirs, remote, "push", TO_AMQP_10));
+  }
+
+  /** The messages differ only in the header that routes them. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"'dest-exchange':'", "'dest-protocol':'amqp10','dest-address':'/exchanges/"})
+  void whatRabbitMqCannotRouteIsCountedExactly(String destination) throws Exception {
+    String name = "shovel" + ++count;
+    try (Channel from = ours.connection.createChannel();
+        Channel to = theirs.connection.createChannel()) {
+      to.exchangeDeclare(name, "headers");
+      to.queueDeclare(name, true, false, false, null);
+      to.queueBind(name, name, "", Map.of("kind", "k0"));
+      from.confirmSelect();
+      from.queueDeclare(name, true, false, false, null);
+      for (int i = 0; i < 300; i++) {
+        var properties = new AMQP.BasicProperties.Builder().headers(Map.of("kind", "k" + i % 3));
+        from.basicPublish("", name, properties.build(), new byte[1]);
+      }
+      from.waitForConfirmsOrDie(60_000);
+      ours.api.put(
+          name,
+          "'src-uri':'amqp://','src-queue':'%s','dest-uri':'%s',%s%s'"
+              .formatted(name, theirs.uri, destination, name));
+      Await.until(
+          "all messages",
+          Duration.ofSeconds(60),
+          () -> ours.api.status(name).toString().contains("\"forwarded\":100,\"unroutable\":200,"),
+          () -> ours.api.status(name).toString());
+      assertThat(to.messageCount(name)).isEqualTo(100);
+    }
   }
 
   private static String pull(Channel from, String protocol, Map<String, Object> arguments)
@@ -442,7 +474,7 @@ class ShovelIT {
     Map<String, String> fields = new TreeMap<>();
     status.entrySet().forEach(field -> fields.put(field.getKey(), field.getValue().toString()));
     fields.values().removeIf("null"::equals);
-    fields.remove("exactly_once"); // only Quorate has it
+    List.of("exactly_once", "unroutable").forEach(fields::remove); // only Quorate has them
     List.of("node", "timestamp").forEach(key -> fields.replace(key, "any"));
     return fields.toString();
   }
