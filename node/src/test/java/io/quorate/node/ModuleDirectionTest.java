@@ -293,6 +293,7 @@ class ModuleDirectionTest {
                       "CatalogState",
                       "MoveTable",
                       "MessageApplier",
+                      "StreamExits",
                       "BackupRestore",
                       // These know the retry pauses that only leaders of level 5 keep.
                       "Validity",
@@ -305,6 +306,8 @@ class ModuleDirectionTest {
                       "QueueTransformation",
                       // This keeps deleted definitions only if all replicas of the catalog would.
                       "TrashLabels",
+                      // This says that a trim is final while not all replicas would keep it.
+                      "Undo",
                       // This chooses a retry rule by itself only if the catalog would accept it.
                       "DefinitionsReader",
                       // These raise the level, or hold a node back until it has risen.
