@@ -21,6 +21,7 @@ final class TestNodes implements AutoCloseable {
 
   private final List<NodeAssembly> nodes = new ArrayList<>();
 
+  private final List<Configuration> configurations = new ArrayList<>();
   private final Path directory;
 
   private TestNodes(Path directory) {
@@ -28,7 +29,17 @@ final class TestNodes implements AutoCloseable {
   }
 
   Path operatorKey(int number) {
-    return directory.resolve("node-" + number).resolve(NodeAssembly.OPERATOR_KEY);
+    return directory(number).resolve(NodeAssembly.OPERATOR_KEY);
+  }
+
+  Path directory(int number) {
+    return directory.resolve("node-" + number);
+  }
+
+  /** Starts a node that was closed. */
+  void startAgain(int number) throws Exception {
+    nodes.set(
+        number - 1, NodeAssembly.start(configurations.get(number - 1), new CompletableFuture<>()));
   }
 
   /** Starts nodes and waits until they accept clients. */
@@ -42,7 +53,8 @@ final class TestNodes implements AutoCloseable {
     ExecutorService threads = Executors.newFixedThreadPool(count);
     try {
       List<Future<NodeAssembly>> started = new ArrayList<>();
-      for (Configuration node : QuorateBroker.configurations(directory, count, all)) {
+      cluster.configurations.addAll(QuorateBroker.configurations(directory, count, all));
+      for (Configuration node : cluster.configurations) {
         started.add(threads.submit(() -> NodeAssembly.start(node, new CompletableFuture<>())));
       }
       for (Future<NodeAssembly> one : started) {

@@ -23,9 +23,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The labels of deleted queues whose shards have yet to move their messages to the trash. A shard
- * may have no leader at the deletion, and afterwards nothing else has the queue's name and
- * bindings.
+ * The labels of deleted queues whose shards have yet to move their messages to the trash, or to
+ * erase them. A shard may have no leader at the deletion, and afterwards nothing else has the
+ * queue's name and bindings.
  */
 final class Tombstones {
 
@@ -43,6 +43,12 @@ final class Tombstones {
     if (verdict == null) {
       return List.of();
     }
+    if (verdict.getDisposal().getIsForever()) {
+      TrashLabel.Builder label = TrashLabel.newBuilder().setDisposal(verdict.getDisposal());
+      return allDeletedBy(change, state)
+          .map(queue -> label.setQueue(encode(queue.definition())).build())
+          .toList();
+    }
     Set<Long> erased = Set.copyOf(verdict.getErasedQueueIdsList());
     return deletedBy(change, state).stream()
         .filter(queue -> !erased.contains(queue.definition().ref().id()))
@@ -52,6 +58,15 @@ final class Tombstones {
 
   /** The replicated queues that a change deletes, in order of id. */
   static List<QueueDestination> deletedBy(CatalogChange change, CatalogState state) {
+    return allDeletedBy(change, state)
+        .filter(
+            queue ->
+                queue.definition().ref().replicated()
+                    && queue.definition().role() != QueueRole.REMNANT)
+        .toList();
+  }
+
+  private static Stream<QueueDestination> allDeletedBy(CatalogChange change, CatalogState state) {
     Stream<QueueDestination> queues = Stream.empty();
     if (change instanceof CatalogChange.QueueDeletion c) {
       queues = Stream.ofNullable(state.queues().get(c.id()));
@@ -60,13 +75,7 @@ final class Tombstones {
           Stream.ofNullable(state.vhosts().get(c.vhost()))
               .flatMap(vhost -> vhost.routes().queues().stream());
     }
-    return queues
-        .filter(
-            queue ->
-                queue.definition().ref().replicated()
-                    && queue.definition().role() != QueueRole.REMNANT)
-        .sorted(Comparator.comparingLong(queue -> queue.definition().ref().id()))
-        .toList();
+    return queues.sorted(Comparator.comparingLong(queue -> queue.definition().ref().id()));
   }
 
   /** A label must fit into an entry of a shard, so it leaves out what is too large. */

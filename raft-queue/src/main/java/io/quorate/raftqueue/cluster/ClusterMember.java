@@ -459,6 +459,7 @@ public final class ClusterMember implements AutoCloseable {
     network.router().close();
     peers.links().peers().forEach(PeerLink::close);
     network.linkServer().close();
+    shards.eraser().close();
     shards.copies().close();
     shards.streams().close();
     network.raft().close();

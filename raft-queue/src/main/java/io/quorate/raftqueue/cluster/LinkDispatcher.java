@@ -88,6 +88,7 @@ record LinkDispatcher(
       case COPY -> shards.copies().onRequest(link, message.getCopy());
       case COPY_READ -> shards.copies().onRequest(link, message.getCopyRead());
       case CONTENTS_QUERY -> shards.copies().onRequest(link, message.getContentsQuery());
+      case ERASURE -> shards.eraser().onRequest(link, message.getErasure());
       case USAGE_QUERY -> link.send(peers.usage().reply(message.getUsageQuery()));
       case RECOVERY_QUERY ->
           recoveryOrders
@@ -168,6 +169,7 @@ record LinkDispatcher(
           BLOCKS,
           COPY,
           CONTENTS,
+          ERASURE,
           USAGE ->
           peers.rpc().onReply(message);
       case HELLO, PONG, KIND_NOT_SET -> {}

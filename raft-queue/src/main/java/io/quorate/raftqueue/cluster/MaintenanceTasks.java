@@ -98,6 +98,7 @@ record MaintenanceTasks(
     membership.run();
     if (catalog.levelGate().isOpen()) {
       shards.comparison().tick();
+      shards.eraser().tick();
       if (self.diskAlarm().freeBytes() >= 0) {
         trash.tick();
       }

@@ -80,6 +80,7 @@ final class Pings {
     peers.usage().report(ping);
     health.diskReports().report(ping);
     trash.report(ping);
+    shards.eraser().report(ping);
     shards.comparison().report(ping);
     queueBalancer.report(ping);
     Ping sent = ping.build();
@@ -105,6 +106,7 @@ final class Pings {
     self.problems().read(node, ping);
     if (!self.losses().isRefused(node)) { // its replicas are from before the recovery
       shards.comparison().read(node, ping);
+      shards.eraser().read(node, ping);
     }
   }
 }

@@ -5,6 +5,7 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.message.DeadLetterFormat;
 import io.quorate.raftqueue.cluster.backup.BackupSnapshots;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
+import io.quorate.raftqueue.cluster.copy.NodeEraser;
 import io.quorate.raftqueue.cluster.copy.ReplicaCopies;
 import io.quorate.raftqueue.cluster.replica.CatalogMoves;
 import io.quorate.raftqueue.cluster.replica.CatalogQueues;
@@ -28,6 +29,7 @@ record ShardParts(
     ShardReplicas replicas,
     StreamReplicas streams,
     ReplicaCopies copies,
+    NodeEraser eraser,
     LocalGroups localGroups,
     ReplicaComparison comparison,
     BackupSnapshots snapshots,
@@ -106,8 +108,25 @@ record ShardParts(
         new QueueQuarantine(
             self.id(), peers.members(), replicas, requests, peers.rpc(), self.background());
     List.of(replicas.defects(), comparison, quarantine).forEach(self.problems()::add);
+    NodeEraser eraser =
+        new NodeEraser(
+            self.id(),
+            config.dataDir().resolve(NodeEraser.DIRECTORY),
+            peers.members(),
+            peers.rpc(),
+            copies,
+            self.records());
     return new ShardParts(
-        clients, replicas, streams, copies, local, comparison, snapshots, requests, quarantine);
+        clients,
+        replicas,
+        streams,
+        copies,
+        eraser,
+        local,
+        comparison,
+        snapshots,
+        requests,
+        quarantine);
   }
 
   /** The memory that the messages of this node take. */

@@ -117,8 +117,11 @@ final class EntryApplier {
           listener.onCloseDecided(queue);
         }
       }
-      case DELETE_QUEUE -> state.deleteQueue(operation.getDeleteQueue(), listener);
-      case TRASH -> state.trash().apply(operation.getTrash(), timeMs);
+      case DELETE_QUEUE -> state.deleteQueue(operation.getDeleteQueue(), listener, timeMs);
+      case TRASH -> {
+        state.erasures().addDropped(operation.getTrash(), timeMs);
+        state.trash().apply(operation.getTrash(), timeMs);
+      }
       case OPEN_SESSION -> state.openSession(operation.getOpenSession().getSession(), listener);
       case FORGET_REFUSED -> {
         SessionState session = state.session(operation.getForgetRefused().getSession());

@@ -133,7 +133,9 @@ public final class EntryRecords {
     if (!sink.isOn() || from < 0 || from > purge.getUpToPosition()) {
       return;
     }
-    List<String> texts = purge.hasLabel() ? textsOf(purge.getLabel().getDisposal()) : List.of();
+    Disposal disposal = purge.getLabel().getDisposal();
+    List<String> texts =
+        purge.hasLabel() && !disposal.getIsForever() ? textsOf(disposal) : List.of();
     for (long kept : spared.subSet(from, true, purge.getUpToPosition(), true)) {
       addRange(RecordKind.PURGED, queue.id(), from, kept, texts);
       from = kept + 1;
@@ -144,7 +146,7 @@ public final class EntryRecords {
   /** Call it while the queue still has its messages. */
   void onDeleting(QueueState queue, DeleteQueue delete) {
     TrashLabel label = delete.getLabel();
-    Disposal disposal = queue.disposal() == null ? label.getDisposal() : queue.disposal();
+    Disposal disposal = queue.disposalWith(label);
     List<String> texts =
         delete.hasLabel() && !disposal.getIsForever() ? textsOf(disposal) : List.of();
     StreamState stream = queue.stream();

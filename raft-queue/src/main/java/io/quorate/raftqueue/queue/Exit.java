@@ -40,7 +40,7 @@ public enum Exit {
   CANCELLED(Fate.ASKED_FOR, Item.CANCELLED),
   DELETED_FOREVER(Fate.ASKED_FOR, Item.DELETED),
 
-  /** The label of the operation has the cause, and there is none if it is for ever. */
+  /** The label of the operation has the cause, or says that it is for ever. */
   PURGED(Fate.TRASHED, Item.PURGED),
   /** As {@link #PURGED}. */
   QUEUE_DELETED(Fate.TRASHED, Item.QUEUE_DELETED),

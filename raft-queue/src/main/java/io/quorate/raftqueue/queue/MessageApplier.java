@@ -332,6 +332,9 @@ final class MessageApplier {
       return;
     }
     Exit usual = Exit.of(ack);
+    if (usual == Exit.DELETED_FOREVER) {
+      state.erasures().addSome(queue.id(), ack.getPositionsList(), timeMs);
+    }
     for (int i = 0; i < ack.getPositionsCount(); i++) {
       long position = ack.getPositions(i);
       boolean isLetter = queue.isDeadLetter(position);
@@ -488,6 +491,9 @@ final class MessageApplier {
         for (long chunk : queue.messages().chunksWith(Column.HISTORY)) { // they were acked before
           queue.messages().forEachValue(chunk, Column.HISTORY, (at, value) -> unacked.add(at));
         }
+      }
+      if (purge.getLabel().getDisposal().getIsForever()) {
+        state.erasures().addAll(queue, timeMs);
       }
       long purged = exits.purge(queue, purge, unacked);
       if (purge.hasRequest()) {

@@ -8,6 +8,7 @@ import io.quorate.log.v1.LetterRoute;
 import io.quorate.log.v1.LimitPeriod;
 import io.quorate.log.v1.QueueRecord;
 import io.quorate.log.v1.SetLimits;
+import io.quorate.log.v1.TrashLabel;
 import io.quorate.log.v1.UnfinishedCancellation;
 import io.quorate.message.v1.Annotation;
 import io.quorate.message.v1.Feedback;
@@ -582,6 +583,14 @@ public final class QueueState {
    */
   boolean canMakeLetters() {
     return disposal == null;
+  }
+
+  /**
+   * Whoever has closed a queue has deleted it, whichever node has then told the catalog. Only a
+   * label that is for ever overrules that.
+   */
+  Disposal disposalWith(TrashLabel label) {
+    return disposal == null || label.getDisposal().getIsForever() ? label.getDisposal() : disposal;
   }
 
   void setDisposal(Disposal disposal) {

@@ -51,6 +51,7 @@ public final class ShardState {
   private final Holds holds = new Holds();
   private final Ledger ledger = new Ledger();
   private final EntryRecords records = new EntryRecords();
+  private final Erasures erasures = new Erasures(this);
   private final Quarantines quarantines = new Quarantines();
   private final QueueIndex index = new QueueIndex();
 
@@ -127,6 +128,10 @@ public final class ShardState {
   /** Of the streams, and of what the trash has of streams. */
   public SegmentHolders segments() {
     return segments;
+  }
+
+  public Erasures erasures() {
+    return erasures;
   }
 
   public Holds holds() {
@@ -299,10 +304,14 @@ public final class ShardState {
     return Objects.requireNonNull(reach(id));
   }
 
-  void deleteQueue(DeleteQueue delete, ApplyListener listener) {
+  void deleteQueue(DeleteQueue delete, ApplyListener listener, long timeMs) {
     long id = delete.getQueueId();
     reachedQueueId = id;
     QueueState copy = moves.copy(id);
+    QueueState deleted = queues.getOrDefault(id, copy);
+    if (deleted != null && deleted.disposalWith(delete.getLabel()).getIsForever()) {
+      erasures.addAll(deleted, timeMs);
+    }
     if (delete.hasLabel() && copy != null && moves.of(id).getIsSealed()) {
       trash.addDeleted(
           delete.getLabel(), copy, true, level); // its next shard may never have opened it
@@ -374,7 +383,11 @@ public final class ShardState {
   }
 
   public SnapshotHeader.Builder captureHeader() {
-    return SnapshotHeader.newBuilder()
+    SnapshotHeader.Builder header = SnapshotHeader.newBuilder();
+    if (erasures.last() > 0) {
+      header.setErasures(erasures.toRecord());
+    }
+    return header
         .setLevel(level)
         .setDepartedNodes(departedNodes)
         .setLastTrashNumber(trash.lastNumber())
@@ -385,6 +398,7 @@ public final class ShardState {
   /** After the messages: the ledger of an earlier release begins with them. */
   public void restoreHeader(SnapshotHeader header) {
     departedNodes = header.getDepartedNodes();
+    erasures.restore(header.getErasures());
     trash.onRestored(header.getLastTrashNumber());
     header.getQuarantinesList().forEach(quarantines::restore);
     ledger.restore(header.getLedgerMap(), messageCount());

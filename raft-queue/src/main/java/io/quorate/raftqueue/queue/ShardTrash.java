@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -102,7 +101,6 @@ public final class ShardTrash {
     keep(label, queue, Long.MAX_VALUE, Collections.emptyNavigableSet(), leftOut, wasMoving);
   }
 
-  /** Whoever has closed a queue has deleted it, whichever node has then told the catalog. */
   private void keep(
       TrashLabel label,
       QueueState queue,
@@ -110,7 +108,7 @@ public final class ShardTrash {
       NavigableSet<Long> except,
       Column leftOut,
       boolean wasMoving) {
-    Disposal disposal = Objects.requireNonNullElse(queue.disposal(), label.getDisposal());
+    Disposal disposal = queue.disposalWith(label);
     if (disposal.getIsForever()) {
       return;
     }

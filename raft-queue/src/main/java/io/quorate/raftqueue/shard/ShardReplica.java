@@ -3,7 +3,9 @@ package io.quorate.raftqueue.shard;
 import io.quorate.link.v1.ShardCost;
 import io.quorate.link.v1.ToShard;
 import io.quorate.log.v1.Batch;
+import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.Quarantine;
+import io.quorate.log.v1.TrashChange;
 import io.quorate.log.v1.TrashSummary;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
@@ -77,6 +79,7 @@ public final class ShardReplica implements ReplicatedState {
   private final ShardPaging paging;
   private final ReplicaStreams streams;
   private final SnapshotFiles snapshots;
+  private final ErasureDebt erasureDebt = new ErasureDebt();
   private final AtomicLong damagedPages = new AtomicLong();
   private final AtomicLong scrubbedBytes = new AtomicLong();
   private volatile ReplicaStats stats = ReplicaStats.EMPTY;
@@ -124,7 +127,7 @@ public final class ShardReplica implements ReplicatedState {
     this.state = new ShardState(openPages(null), streams.segments());
     this.agenda = new Agenda(shard, state, services.definitions());
     this.repairer = newRepairer(state);
-    this.reclaimer = new SpaceReclaimer(loop, state.store(), snapshots, false);
+    this.reclaimer = newReclaimer(state, false);
     loop.afterBurst(this::endBurst);
   }
 
@@ -142,6 +145,21 @@ public final class ShardReplica implements ReplicatedState {
 
   private PageRepairer newRepairer(ShardState repaired) {
     return new PageRepairer(shard, loop, services, repaired.store(), damagedPages::incrementAndGet);
+  }
+
+  private SpaceReclaimer newReclaimer(ShardState reclaimed, boolean isRestored) {
+    return new SpaceReclaimer(
+        loop, reclaimed.store(), snapshots, erasureDebt, this::requestEntry, isRestored);
+  }
+
+  /** An empty change of the trash has no effect. */
+  private CompletableFuture<?> requestEntry() {
+    CompletableFuture<Boolean> done = new CompletableFuture<>();
+    services.send(
+        shard,
+        Operation.newBuilder().setTrash(TrashChange.getDefaultInstance()).build(),
+        done::complete);
+    return done;
   }
 
   /** Sets the Raft group; once, before the group starts. */
@@ -194,6 +212,7 @@ public final class ShardReplica implements ReplicatedState {
     }
     paging.endBurst(state.store());
     reclaimer.endBurst();
+    erasureDebt.setLastApplied(state.erasures().last());
     trash = state.trash().summaries();
     stats =
         ReplicaStats.of(
@@ -253,12 +272,16 @@ public final class ShardReplica implements ReplicatedState {
     }
   }
 
+  public ErasureDebt erasureDebt() {
+    return erasureDebt;
+  }
+
   /** Runs a round of the {@link SpaceReclaimer}. Completes with true if another should follow. */
   public CompletableFuture<Boolean> reclaimSpace(Pages.Room room) {
     return ask(now ->
             group == null || state.quarantines().anyProvisional()
                 ? CompletableFuture.completedFuture(false)
-                : reclaimer.reclaim(group, room))
+                : reclaimer.reclaim(group, room, appliedIndex))
         .thenCompose(round -> round);
   }
 
@@ -711,7 +734,8 @@ public final class ShardReplica implements ReplicatedState {
           state = restored;
           queueSizes = null;
           reclaimer.stop();
-          reclaimer = new SpaceReclaimer(loop, restored.store(), snapshots, file != null);
+          reclaimer = newReclaimer(restored, file != null);
+          erasureDebt.renew();
           agenda = new Agenda(shard, restored, services.definitions());
           quarantines = restored.quarantines().recorded();
           repairer = newRepairer(restored);

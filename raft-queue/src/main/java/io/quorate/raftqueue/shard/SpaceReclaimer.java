@@ -5,6 +5,7 @@ import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * and in the log, so a round first compacts the pages, and then has one new snapshot replace the
  * rest. It needs no new entry, and so works during an alarm and while the replica sits out. It
  * belongs to one state. Event loop only.
+ *
+ * <p>An erasure takes the same steps, but leaves no removed message in any file, however little
+ * space that frees. One erasure pays all {@link ErasureDebt} from before it began.
  */
 final class SpaceReclaimer {
   /** No snapshot is taken to free less. */
@@ -23,7 +27,29 @@ final class SpaceReclaimer {
   /** Between two snapshots for small gains. */
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(9);
 
+  /** Between two erasures, so that each pays for many requests. */
+  private static final long ERASURE_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** Followers get this time to take the entries that are about to be erased. */
+  private static final long FOLLOWERS_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  /** An erasure that has begun by ending the log's file. */
+  private static final class Erasure {
+    final long requests;
+    final long beganNanos;
+    final CompletableFuture<Long> logEnd;
+    boolean hasBegunPages;
+
+    Erasure(long requests, long beganNanos, CompletableFuture<Long> logEnd) {
+      this.requests = requests;
+      this.beganNanos = beganNanos;
+      this.logEnd = logEnd;
+    }
+  }
+
   private final EventLoop loop;
+  private final ErasureDebt debt;
+  private final Supplier<CompletableFuture<?>> requestEntry;
   private final MessageStore store;
   private final SnapshotFiles snapshots;
 
@@ -41,10 +67,26 @@ final class SpaceReclaimer {
   /** Whether a snapshot is still owed. Further compactions would only take more space. */
   private boolean owesSnapshot;
 
+  private @Nullable Erasure erasure;
+  private long erasedNanos;
+  private CompletableFuture<?> requestedEntry = CompletableFuture.completedFuture(null);
+
   private @Nullable Runnable afterCompaction;
   private CompletableFuture<Boolean> round = CompletableFuture.completedFuture(false);
 
-  SpaceReclaimer(EventLoop loop, MessageStore store, SnapshotFiles snapshots, boolean isRestored) {
+  /**
+   * @param requestEntry has the shard's leader append an entry without effect
+   */
+  SpaceReclaimer(
+      EventLoop loop,
+      MessageStore store,
+      SnapshotFiles snapshots,
+      ErasureDebt debt,
+      Supplier<CompletableFuture<?>> requestEntry,
+      boolean isRestored) {
+    this.debt = debt;
+    this.requestEntry = requestEntry;
+    this.erasedNanos = loop.nanoTime() - ERASURE_PAUSE_NANOS;
     this.loop = loop;
     this.store = store;
     this.snapshots = snapshots;
@@ -71,11 +113,13 @@ final class SpaceReclaimer {
   }
 
   /** Begins a round unless one runs. Completes with true if a further one may free more at once. */
-  CompletableFuture<Boolean> reclaim(RaftGroup group, Pages.Room room) {
+  CompletableFuture<Boolean> reclaim(RaftGroup group, Pages.Room room, long appliedIndex) {
     if (round.isDone()) {
       round = new CompletableFuture<>();
+      advanceErasure(group, appliedIndex);
       long releasedAtStart = store.pages().releasedBytes();
-      if (!owesSnapshot) {
+      // A follower that catches up can hold back an ordinary snapshot for long.
+      if (!owesSnapshot || (erasure != null && erasure.hasBegunPages && !room.isScarce())) {
         store.planCompaction(room);
       }
       boolean compacts = store.isCompacting();
@@ -87,6 +131,33 @@ final class SpaceReclaimer {
     return round;
   }
 
+  private void advanceErasure(RaftGroup group, long appliedIndex) {
+    long nowNanos = loop.nanoTime();
+    Erasure current = erasure;
+    if (current == null) {
+      // A replica that is behind may have yet to remove the messages.
+      if (debt.isOwed() && group.hasData() && nowNanos - erasedNanos >= ERASURE_PAUSE_NANOS) {
+        erasure = new Erasure(debt.requests(), nowNanos, group.endLogFile());
+      }
+      return;
+    }
+    long waitedNanos = nowNanos - current.beganNanos;
+    if (current.hasBegunPages || !current.logEnd.isDone() || waitedNanos < FOLLOWERS_NANOS) {
+      return;
+    }
+    if (current.logEnd.isCompletedExceptionally()) {
+      erasure = null;
+    } else if (appliedIndex >= current.logEnd.join()) {
+      current.hasBegunPages = true;
+      store.beginErasure();
+    } else if (waitedNanos >= ERASURE_PAUSE_NANOS) {
+      erasure = null; // a new leader may have replaced the end of the log
+    } else if (requestedEntry.isDone()) {
+      // A snapshot ends with an entry of the state, and the file may end with one of Raft itself.
+      requestedEntry = requestEntry.get();
+    }
+  }
+
   private void replaceSnapshots(RaftGroup group, Pages.Room room, boolean hasCompacted) {
     long released = store.pages().releasedBytes();
     long stored = storedBytes();
@@ -94,8 +165,15 @@ final class SpaceReclaimer {
     boolean freesLog = room.isScarce() || loggedSinceRound < MIN_GAIN_BYTES;
     long logged = freesLog ? loggedBytes : 0;
     long gain = Math.max(released - releasedBefore, peakBytes - stored);
+    Erasure ending =
+        erasure != null
+                && erasure.hasBegunPages
+                && store.erasure() != MessageStore.Erasure.UNFINISHED
+            ? erasure
+            : null;
     owesSnapshot |=
         hasCompacted
+            || ending != null
             || (store.sharesRecords() && snapshots.hasOldFormat())
             || isWorthASnapshot(gain, logged, room);
     loggedSinceRound = 0;
@@ -103,22 +181,35 @@ final class SpaceReclaimer {
       round.complete(false);
       return;
     }
-    group
-        .freeDiskSpace(gain, freesLog)
-        .thenAcceptAsync(
-            isFreed -> {
-              if (isFreed) {
-                releasedBefore = released;
-                peakBytes = stored;
-                loggedBytes -= logged;
-                freedNanos = loop.nanoTime();
-                isUncounted = false;
-                owesSnapshot = false;
-              }
-              // Under load there is always a little more, which can wait.
-              round.complete(isFreed && hasCompacted && gain >= room.bytes() / 4);
-            },
-            loop::execute);
+    CompletableFuture<Boolean> freed =
+        ending == null
+            ? group.freeDiskSpace(gain, freesLog)
+            : group.eraseUpTo(ending.logEnd.join());
+    freed.thenAcceptAsync(
+        isFreed -> {
+          if (isFreed && ending != null) {
+            endErasure(ending);
+          }
+          if (isFreed) {
+            releasedBefore = released;
+            peakBytes = stored;
+            loggedBytes -= logged;
+            freedNanos = loop.nanoTime();
+            isUncounted = false;
+            owesSnapshot = false;
+          }
+          // Under load there is always a little more, which can wait.
+          round.complete(isFreed && hasCompacted && gain >= room.bytes() / 4);
+        },
+        loop::execute);
+  }
+
+  private void endErasure(Erasure ended) {
+    erasure = null;
+    erasedNanos = loop.nanoTime();
+    if (store.erasure() == MessageStore.Erasure.COMPLETE) {
+      debt.pay(ended.requests);
+    }
   }
 
   private boolean fitsSnapshot(long bytes) {

@@ -189,10 +189,12 @@ record Narrator(
 
   private static String route(MessageRecord record) {
     String exchange = record.text(MessageRecord.EXCHANGE);
-    return ", to %s with routing key '%s'; %s"
+    return ", to %s%s; %s"
         .formatted(
             exchange.isEmpty() ? "the default exchange" : "exchange '" + exchange + "'",
-            record.text(MessageRecord.ROUTING_KEY),
+            record.wasErased()
+                ? " (its routing key and ids are erased)"
+                : " with routing key '" + record.text(MessageRecord.ROUTING_KEY) + "'",
             record.amount() == 0
                 ? "no queue is bound to receive it"
                 : "its route has "

@@ -100,7 +100,8 @@ final class Sight {
     if (record.kind().shape() == Shape.PUBLICATION && record.amount() == 0 && client != null) {
       String exchange = record.text(MessageRecord.EXCHANGE);
       String key = record.text(MessageRecord.ROUTING_KEY);
-      return permits(client.vhost(), client.vhostId(), any -> any.subscribe(exchange, key))
+      return (!record.wasErased()
+              && permits(client.vhost(), client.vhostId(), any -> any.subscribe(exchange, key)))
           || (client.isOf(user) && permits(client.vhost(), client.vhostId(), any -> {}));
     }
     return record.queueId() != 0 && mayRead(record.queueId());

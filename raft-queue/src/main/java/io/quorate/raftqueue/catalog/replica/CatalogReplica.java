@@ -15,6 +15,7 @@ import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.catalog.CatalogCodec;
 import io.quorate.raftqueue.catalog.CatalogSnapshot;
 import io.quorate.raftqueue.catalog.CommandResult;
+import io.quorate.raftqueue.catalog.ErasureLabels;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.catalog.ProposalFilter;
 import io.quorate.raftqueue.catalog.Redeclarations;
@@ -168,7 +169,9 @@ public final class CatalogReplica implements ReplicatedState {
     CompletableFuture<CatalogResult> future = new CompletableFuture<>();
     CatalogProposal proposal;
     try {
-      proposal = catalog.trashLabels().complete(catalog.propose(change), change, user);
+      CatalogProposal labelled =
+          catalog.trashLabels().complete(catalog.propose(change), change, user);
+      proposal = new ErasureLabels(catalog).complete(labelled, change, user);
     } catch (RefusedException e) {
       return CompletableFuture.failedFuture(e);
     }

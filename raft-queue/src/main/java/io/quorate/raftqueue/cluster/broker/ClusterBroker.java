@@ -45,6 +45,7 @@ import io.quorate.raftqueue.api.stats.MessageCounts;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.api.stats.RemovalForecast;
 import io.quorate.raftqueue.api.trash.Trash;
+import io.quorate.raftqueue.catalog.ErasureLabels;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.client.JoinedCompletion;
 import io.quorate.raftqueue.client.MovedQueues;
@@ -521,12 +522,12 @@ public final class ClusterBroker implements Broker {
 
   @Override
   public Function<QueueRef, CompletableFuture<Long>> purgeBy(String user, boolean isForever) {
-    LongFunction<@Nullable TrashLabel> labels = catalog.catalog().trashLabels().ofPurge(user);
+    LongFunction<@Nullable TrashLabel> labels =
+        isForever
+            ? id -> new ErasureLabels(catalog.catalog()).ofPurge()
+            : catalog.catalog().trashLabels().ofPurge(user);
     return queue ->
-        request(
-            queue,
-            client ->
-                client.requests().purge(queue, user, isForever ? null : labels.apply(queue.id())));
+        request(queue, client -> client.requests().purge(queue, user, labels.apply(queue.id())));
   }
 
   @Override

@@ -26,6 +26,7 @@ import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -105,11 +106,16 @@ public final class ReplicaCopies implements AutoCloseable {
     }
   }
 
+  List<ShardReplica> replicas() {
+    return copiers.values().stream().map(ReplicaCopier::replica).toList();
+  }
+
   /** Frees disk space in the background. */
   public void tick() {
     boolean isDue =
         ticks.incrementAndGet() % TICKS_WITH_AMPLE_ROOM == 0
-            || parts.disk().bytesUntilAlarm() < AMPLE_BYTES;
+            || parts.disk().bytesUntilAlarm() < AMPLE_BYTES
+            || replicas().stream().anyMatch(replica -> replica.erasureDebt().isOwed());
     if (isDue && isTending.compareAndSet(false, true)) {
       workers.execute(this::tend);
     }

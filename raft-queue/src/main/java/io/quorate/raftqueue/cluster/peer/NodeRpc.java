@@ -7,6 +7,8 @@ import io.quorate.link.v1.ContentsReply;
 import io.quorate.link.v1.CopyRead;
 import io.quorate.link.v1.CopyReply;
 import io.quorate.link.v1.CopyRequest;
+import io.quorate.link.v1.ErasureQuery;
+import io.quorate.link.v1.ErasureReply;
 import io.quorate.link.v1.FromNode;
 import io.quorate.link.v1.MessagesQuery;
 import io.quorate.link.v1.MessagesReply;
@@ -188,6 +190,12 @@ public final class NodeRpc {
         .thenApply(FromNode::getContents);
   }
 
+  /** See {@code NodeEraser}. */
+  public CompletableFuture<ErasureReply> erasure(int other, ErasureQuery.Builder query) {
+    return request(other, ADMIN_TIMEOUT_MS, (message, id) -> message.setErasure(query.setId(id)))
+        .thenApply(FromNode::getErasure);
+  }
+
   /** See {@code QueueQuarantine}. */
   public CompletableFuture<QuarantineReply> quarantine(int other, QuarantineRequest request) {
     return request(
@@ -270,6 +278,7 @@ public final class NodeRpc {
       case BLOCKS -> end(reply.getBlocks().getId(), reply.getBlocks().getFailure(), reply);
       case COPY -> end(reply.getCopy().getId(), reply.getCopy().getFailure(), reply);
       case CONTENTS -> end(reply.getContents().getId(), reply.getContents().getFailure(), reply);
+      case ERASURE -> end(reply.getErasure().getId(), reply.getErasure().getFailure(), reply);
       case USAGE -> end(reply.getUsage().getId(), "", reply);
       case ADMIN -> end(reply.getAdmin().getId(), reply.getAdmin().getFailure(), reply);
       default -> throw new IllegalArgumentException("not a reply: " + reply.getKindCase());

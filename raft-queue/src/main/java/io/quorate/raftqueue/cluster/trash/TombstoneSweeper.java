@@ -3,6 +3,7 @@ package io.quorate.raftqueue.cluster.trash;
 import io.quorate.log.v1.StoredQueue;
 import io.quorate.log.v1.TrashLabel;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.shard.ShardReplica;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -39,7 +40,8 @@ final class TombstoneSweeper {
     Map<Integer, List<Long>> due = new HashMap<>();
     for (TrashLabel label : node.catalog().trashLabels().tombstones()) {
       StoredQueue queue = label.getQueue();
-      if (node.leads(queue.getShard())) {
+      if (node.leads(queue.getShard())
+          || queue.getShard() == QueueRef.localShard(node.config().nodeId())) {
         seen.add(queue.getId());
         if (earlier.contains(queue.getId())) {
           due.computeIfAbsent(queue.getShard(), shard -> new ArrayList<>()).add(queue.getId());

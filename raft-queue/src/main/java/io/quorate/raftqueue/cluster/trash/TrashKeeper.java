@@ -137,7 +137,11 @@ final class TrashKeeper {
     TrashChange.Builder change =
         TrashChange.newBuilder().addAllNumbers(entries.stream().map(Part::number).toList());
     return client
-        .change(shard, exit.keepsAccount() ? change.setYield(exit.reason()) : change.setDrop(true))
+        .change(
+            shard,
+            exit.keepsAccount()
+                ? change.setYield(exit.reason())
+                : change.setDrop(true).setIsEviction(true))
         .thenRun(() -> report(exit, entries));
   }
 
