@@ -426,7 +426,8 @@ class CommandLineTest {
     assertThat(done("queue", "purge", "planned"))
         .matches(
             "queue planned is purged of 2 messages\nto undo this: quorate trash restore --id \\S+\n");
-    assertThat(done("queue", "delete", "planned")).isEqualTo("queue planned is deleted\n");
+    assertThat(done("queue", "delete", "planned"))
+        .matches("queue planned is deleted\nto undo this: quorate trash restore --id d-[0-9]+\n");
     assertThat(done("queue", "delete", "planned")).isEqualTo("queue planned does not exist\n");
     assertRefused("queue purge planned", "queue 'planned' does not exist");
   }
@@ -463,7 +464,8 @@ class CommandLineTest {
 
     assertThat(done("exchange", "delete", "events", "--plan"))
         .isEqualTo("this would delete exchange events with 1 binding\n");
-    assertThat(done("exchange", "delete", "events")).isEqualTo("exchange events is deleted\n");
+    assertThat(done("exchange", "delete", "events"))
+        .matches("exchange events is deleted\nto undo this: quorate trash restore --id d-[0-9]+\n");
     assertThat(done("exchange", "delete", "events")).isEqualTo("exchange events does not exist\n");
   }
 
