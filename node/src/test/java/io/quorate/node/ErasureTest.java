@@ -98,6 +98,7 @@ class ErasureTest {
     declare("deleted.transit-0123456789ab", TransitQueue.arguments("deleted"));
     declare("stream", STREAM);
     declare("trashed-stream", STREAM);
+    declare("trimmed", STREAM);
     channel.queueDeclare("transient", false, false, false, null);
     declareIn(0, "source", Map.of("x-dead-letter-exchange", "letters"));
     declareIn(1, "letters", null);
@@ -119,6 +120,7 @@ class ErasureTest {
     publish("after", "repaired");
     publish("stream", "stream");
     publish("records", "trashed-stream");
+    publish("trimmed", "trimmed");
     publish("transient", "transient");
     publish("letter", "source");
     channel.basicReject(channel.basicGet("source", false).getEnvelope().getDeliveryTag(), false);
@@ -136,6 +138,7 @@ class ErasureTest {
     quorate("trash drop dropped");
     quorate("message delete repaired --position 2 --forever");
     quorate("queue delete stream --forever");
+    quorate("stream trim trimmed --before 1 --forever");
     quorate("queue delete trashed-stream");
     quorate("trash drop trashed-stream");
     quorate("queue purge transient --forever");
@@ -152,6 +155,7 @@ class ErasureTest {
         "single",
         "stream",
         "records",
+        "trimmed",
         "transient",
         "letter",
         "tenant",

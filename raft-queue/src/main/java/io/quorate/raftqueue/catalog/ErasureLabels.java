@@ -13,11 +13,15 @@ import org.jspecify.annotations.Nullable;
  */
 public record ErasureLabels(LocalCatalog catalog) {
 
+  /** For a purge or a trim. */
+  public static final TrashLabel FOREVER =
+      TrashLabel.newBuilder()
+          .setDisposal(Disposal.newBuilder().setCause(Disposal.Cause.PURGED).setIsForever(true))
+          .build();
+
   /** Null below level 5. */
   public @Nullable TrashLabel ofPurge() {
-    Disposal.Builder disposal =
-        Disposal.newBuilder().setCause(Disposal.Cause.PURGED).setIsForever(true);
-    return canErase() ? TrashLabel.newBuilder().setDisposal(disposal).build() : null;
+    return canErase() ? FOREVER : null;
   }
 
   /** Adds to the verdict on a deletion that it is for ever, if it is. */

@@ -86,8 +86,12 @@ public final class Erasures {
   /** Single messages leave a queue. */
   void addSome(long queueId, List<Long> positions, long timeMs) {
     if (!positions.isEmpty()) {
-      add(of(queueId, Collections.min(positions), Collections.max(positions) + 1), timeMs);
+      addRange(queueId, Collections.min(positions), Collections.max(positions) + 1, timeMs);
     }
+  }
+
+  void addRange(long queueId, long from, long before, long timeMs) {
+    add(of(queueId, from, before), timeMs);
   }
 
   /** A change is about to be applied to the trash. */

@@ -51,6 +51,9 @@ public final class StreamExits {
         leave(early.before(), exit, labelOf(exit, early.lowered()));
       }
       leave(before, Exit.RETENTION, null);
+    } else if (retain.getLabel().getDisposal().getIsForever()) {
+      state.erasures().addRange(queue.id(), stream.firstOffset(), before, timeMs);
+      leave(before, Exit.TRIMMED, null);
     } else {
       boolean isKept = retain.hasLabel() && state.level() >= Release.LEVEL_5;
       leave(before, Exit.TRIMMED, isKept ? retain.getLabel() : null);

@@ -22,6 +22,7 @@ import io.quorate.raftqueue.api.stream.StreamRead;
 import io.quorate.raftqueue.api.stream.StreamStart;
 import io.quorate.raftqueue.api.stream.StreamStats;
 import io.quorate.raftqueue.api.stream.StreamTracking;
+import io.quorate.raftqueue.catalog.ErasureLabels;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.thread.Activity;
 import java.util.Map;
@@ -113,7 +114,8 @@ public final class ClusterStreams implements Streams {
               long first = Math.min(firstOffset, before.nextOffset());
               Retain.Builder retain =
                   Retain.newBuilder().setQueueId(stream.id()).setFirstOffset(first);
-              TrashLabel label = isForever ? null : labels.ofTrim(stream.id(), user);
+              TrashLabel label =
+                  isForever ? ErasureLabels.FOREVER : labels.ofTrim(stream.id(), user);
               if (label != null) {
                 retain.setLabel(label);
               }
