@@ -4,7 +4,6 @@ import io.quorate.log.v1.CatalogProposal;
 import io.quorate.log.v1.Disposal;
 import io.quorate.log.v1.TrashLabel;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
-import io.quorate.raftqueue.api.cluster.Release;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +20,7 @@ public record ErasureLabels(LocalCatalog catalog) {
 
   /** Null below level 5. */
   public @Nullable TrashLabel ofPurge() {
-    return canErase() ? FOREVER : null;
+    return catalog.trashLabels().canErase() ? FOREVER : null;
   }
 
   /** Adds to the verdict on a deletion that it is for ever, if it is. */
@@ -29,7 +28,7 @@ public record ErasureLabels(LocalCatalog catalog) {
       CatalogProposal proposal, CatalogChange change, @Nullable String user) {
     if (!(change instanceof CatalogChange.Deletion deletion
         && deletion.isForever()
-        && canErase())) {
+        && catalog.trashLabels().canErase())) {
       return proposal;
     }
     CatalogProposal.Builder completed = proposal.toBuilder();
@@ -42,9 +41,5 @@ public record ErasureLabels(LocalCatalog catalog) {
       disposal.setUser(user);
     }
     return completed.build();
-  }
-
-  private boolean canErase() {
-    return catalog.membership().level() >= Release.LEVEL_5;
   }
 }

@@ -149,6 +149,11 @@ public final class TrashLabels {
             .build();
   }
 
+  /** Whether all nodes know what a label that is for ever asks of them. */
+  boolean canErase() {
+    return catalog.membership().level() >= Release.LEVEL_5;
+  }
+
   /** Null if the deletion does not concern the trash. */
   private TrashVerdict.@Nullable Builder judge(
       CatalogChange.Deletion deletion, @Nullable String user) {

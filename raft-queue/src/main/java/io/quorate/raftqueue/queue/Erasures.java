@@ -4,7 +4,6 @@ import io.quorate.log.v1.Erasure;
 import io.quorate.log.v1.ErasuresRecord;
 import io.quorate.log.v1.TrashChange;
 import io.quorate.log.v1.TrashRecord;
-import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.stream.StreamState;
 import java.util.ArrayList;
@@ -138,7 +137,7 @@ public final class Erasures {
 
   /** Numbers follow the time, so that they rise even if the shard has lost its latest entries. */
   private void add(Erasure.Builder erasure, long timeMs) {
-    if (state.level() < Release.LEVEL_5) {
+    if (!state.keepsErasures()) {
       return;
     }
     put(erasure.setNumber(Math.max(lastNumber + 1, timeMs * NUMBERS_PER_MS)).build());

@@ -210,6 +210,10 @@ public final class ShardState {
     return level;
   }
 
+  boolean keepsErasures() {
+    return level >= Release.LEVEL_5;
+  }
+
   /** Whether failures and annotations are kept, which they were not at level 1. */
   public boolean keepsFeedback() {
     return level >= Release.LEVEL_2;
