@@ -100,6 +100,18 @@ class DrainIT {
         .isEqualTo(COUNT);
   }
 
+  /** A trim spares the last batch. */
+  @Test
+  void trimmedRecordsReturn() throws IOException {
+    assertThat(
+            salvaged(
+                QUEUE.with("x-queue-type", "stream"),
+                PUBLISH.with("count", COUNT - 1),
+                PUBLISH.with("first", COUNT - 1, "count", 1),
+                Action.of(Verb.TRIM, "q")))
+        .isEqualTo(COUNT - 1);
+  }
+
   @Test
   void theMessagesOfADeletedVhostReturn() throws IOException {
     assertThat(salvaged(QUEUE, PUBLISH, Action.of(Verb.DELETE_VHOST, "", "user", "janitor")))

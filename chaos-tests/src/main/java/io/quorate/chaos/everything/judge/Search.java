@@ -150,7 +150,10 @@ final class Search {
   private boolean endsInStream(Stay stay) {
     String stream = stay.queue();
     return deliveries(stream).findAny().isPresent()
-        || steps.changes(stream, Verb.TRIM).map(Span::of).anyMatch(stay.span()::overlaps)
+        || steps
+            .changes(stream, Verb.TRIM)
+            .map(Span::of)
+            .anyMatch(trim -> trim.overlaps(stay.span()) && endsInTrash(stay, trim))
         || topology.rules(stream, stay.span()).anyMatch(rules -> endsByRetention(stay, rules));
   }
 
@@ -215,7 +218,8 @@ final class Search {
         || topology.isExclusive(queue)
         || topology.rules(queue, removal.and(stay.span())).anyMatch(Rules::isTrashOff)
         || steps.on(queue, Verb.YIELDED).anyMatch(seen -> seen.end() >= removal.from())
-        || canExpireAfterRestore(stay)) {
+        || canExpireAfterRestore(stay)
+        || canBeReplacedInTrash(queue)) {
       return true;
     }
     meet(Breach.Rule.NOTHING_UNASKED);
@@ -231,6 +235,12 @@ final class Search {
   /** A restored message has what was left of its own time to live. */
   private boolean canExpireAfterRestore(Stay stay) {
     return expiry(stay, Rules.UNLIMITED) <= steps.whole().to();
+  }
+
+  /** A restore leaves out a value that was replaced while a consumer had it. */
+  private boolean canBeReplacedInTrash(String queue) {
+    return topology.hasEver(queue, "last-value")
+        && traffic.lengthFrom(message, queue, Span.NEVER) > 1;
   }
 
   // ---- commands

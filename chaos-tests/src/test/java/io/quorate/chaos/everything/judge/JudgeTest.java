@@ -229,7 +229,16 @@ class JudgeTest {
   void aStreamLosesRecordsOnlyByRetentionOrTrimming() {
     queue("x-queue-type", "stream", "x-max-age", "1h").publish("q", 1).isForbidden();
     queue("x-queue-type", "stream", "x-max-age", "1s").publish("q", 1).isAllowed();
-    queue("x-queue-type", "stream").publish("q", 1).then(Verb.TRIM, "q").isAllowed();
+    queue("x-queue-type", "stream")
+        .publish("q", 1)
+        .then(Verb.TRIM, "q")
+        .salvage("q", 0)
+        .isAllowed();
+    queue("x-queue-type", "stream")
+        .then(Verb.TRIM, "q")
+        .publish("q", 1)
+        .salvage("q", 0)
+        .isForbidden();
     queue("x-queue-type", "stream")
         .publish("q", 1)
         .add(Action.of(Verb.READ, "q"), List.of(0))
@@ -572,6 +581,8 @@ class JudgeTest {
         history(
             "a shovel to an unbound exchange",
             () -> queue().fanout("x").publish("q", 1).then(Verb.SHOVEL, "q", "to", "x")),
+        history(
+            "a trim", () -> queue("x-queue-type", "stream").publish("q", 1).then(Verb.TRIM, "q")),
         history("a purge", () -> queue().publish("q", 1).then(Verb.PURGE, "q")),
         history("a deletion", () -> queue().publish("q", 1).then(Verb.DELETE, "q")),
         history(
@@ -662,6 +673,15 @@ class JudgeTest {
 
     purged.apply(500).isAllowed();
     purged.apply(60_000).breaks(NOTHING_UNASKED);
+  }
+
+  @Test
+  void aRestoreNeedsOnlyTheLastValue() {
+    Supplier<Planted> deleted =
+        () -> queue(lettersTo("sink", "x-last-value", true)).publish("q", 2).then(Verb.DELETE, "q");
+
+    deleted.get().salvage("q", 1).isAllowed();
+    deleted.get().salvage("q", 0).breaks(NOTHING_UNASKED);
   }
 
   @Test
