@@ -306,6 +306,9 @@ class ModuleDirectionTest {
                       "QueueTransformation",
                       // This keeps deleted definitions only if all replicas of the catalog would.
                       "TrashLabels",
+                      // These send single messages to the trash only if all replicas would.
+                      "RecordedRules",
+                      "ClusterTrash",
                       // This says that a trim is final while not all replicas would keep it.
                       "Undo",
                       // This chooses a retry rule by itself only if the catalog would accept it.

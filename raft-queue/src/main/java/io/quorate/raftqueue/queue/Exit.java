@@ -35,7 +35,6 @@ public enum Exit {
   RETENTION(Fate.ASKED_FOR, Item.RETENTION),
   REPLACED(Fate.ASKED_FOR, Item.REPLACED),
   /** The queue knows its key, or the stream its publishing id. */
-  /** Also the publishing id of a named publisher of the stream protocol. */
   DUPLICATE_KEY(Fate.ASKED_FOR, Item.DUPLICATE),
   CANCELLED(Fate.ASKED_FOR, Item.CANCELLED),
   DELETED_FOREVER(Fate.ASKED_FOR, Item.DELETED),

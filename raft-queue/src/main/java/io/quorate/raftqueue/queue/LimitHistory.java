@@ -73,7 +73,7 @@ public record LimitHistory(List<Period> periods) {
   LimitHistory with(SetLimits set, long first, long next) {
     List<Period> all = new ArrayList<>(periods);
     if (all.isEmpty()) {
-      all.add(new Period(0, LimitCodec.decode(set.getOwn())));
+      all.add(new Period(0, LimitCodec.decode(set.getEarlier())));
     }
     all.removeIf(one -> one.from() >= next);
     all.add(new Period(next, LimitCodec.decode(set.getLimits())));

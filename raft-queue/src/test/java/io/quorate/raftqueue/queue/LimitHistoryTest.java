@@ -33,7 +33,7 @@ class LimitHistoryTest {
       SetLimits set =
           SetLimits.newBuilder()
               .setLimits(LimitCodec.encode(present))
-              .setOwn(LimitCodec.encode(own))
+              .setEarlier(LimitCodec.encode(own))
               .build();
       history = LimitHistory.of(history.with(set, first, held.size()).toRecords());
 

@@ -155,7 +155,8 @@ class StreamTrashPropertyTest {
   private void changeLimits() {
     if (level >= 5 && ++changesOfLimits < LimitHistory.MAX_PERIODS) {
       limits = anyLimits();
-      SetLimits.Builder set = SetLimits.newBuilder().setQueueId(ID).setOwn(LimitCodec.encode(own));
+      SetLimits.Builder set =
+          SetLimits.newBuilder().setQueueId(ID).setEarlier(LimitCodec.encode(own));
       apply(op().setSetLimits(set.setLimits(LimitCodec.encode(limits))));
     }
   }

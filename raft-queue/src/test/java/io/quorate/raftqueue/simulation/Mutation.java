@@ -133,7 +133,7 @@ enum Mutation {
   TIMERS_OUTLIVE_POLICY("by a rule that was not in force: EXPIRED", 6),
 
   /** The replicas do not learn that a policy has lowered a limit. */
-  NEW_LIMIT_TAKEN_AS_OLD("destroyed unasked"),
+  NEW_LIMIT_TAKEN_AS_OLD("destroyed unasked", 5),
 
   /** A key keeps the end that a policy gave it. */
   KEYS_OUTLIVE_POLICY("duplicate by a rule that was not in force", 61),
@@ -197,6 +197,7 @@ enum Mutation {
   boolean isOfPolicies() {
     return this == OLD_CATALOG_TRUSTED
         || this == TIMERS_OUTLIVE_POLICY
+        || this == NEW_LIMIT_TAKEN_AS_OLD
         || this == KEYS_OUTLIVE_POLICY
         || this == ONE_DELIVERY_TOO_MANY
         || this == ANY_POLICY_ENDS_KEYS;

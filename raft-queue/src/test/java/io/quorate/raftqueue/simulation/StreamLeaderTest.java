@@ -8,6 +8,7 @@ import io.quorate.message.v1.Delivery;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.message.AppendedEntries;
 import io.quorate.raftqueue.api.message.ConsumerOptions;
@@ -206,6 +207,21 @@ class StreamLeaderTest {
     limit("x-max-age", "1m");
 
     assertThat(stats().records()).isZero();
+  }
+
+  @Test
+  void aLimitFromBeforeTheUpgradeIsNoNewOne() {
+    shard.level = Release.LEVEL_4;
+    limit("x-max-length-bytes", 8_000);
+    appendEachSecond(20);
+    shard.level = Release.LEVEL_5;
+    appendEachSecond(1);
+
+    assertThat(shard.committed())
+        .filteredOn(Operation::hasSetLimits)
+        .singleElement()
+        .extracting(Operation::getSetLimits)
+        .satisfies(set -> assertThat(set.getEarlier()).isEqualTo(set.getLimits()));
   }
 
   @ParameterizedTest

@@ -34,6 +34,12 @@ public final class RecordedRules {
   private @Nullable QueueSettings labelSource;
   private @Nullable Object labelVersion;
 
+  /**
+   * The last settings below level 5. Without them, an upgrade would take each limit of a policy for
+   * a new one.
+   */
+  private @Nullable QueueSettings beforeUpgrade;
+
   RecordedRules(ScheduledQueue queue) {
     this.queue = queue;
   }
@@ -41,8 +47,16 @@ public final class RecordedRules {
   /** A message is about to enter the queue under these settings, or to be dropped by them. */
   @SuppressWarnings("ReferenceEquality") // the queue keeps its settings until they may have changed
   public void recordLimits(QueueSettings settings) {
-    QueueDefinition definition = settings == limitsSource ? null : definitionIfRecorded();
-    if (definition == null) {
+    if (settings == limitsSource) {
+      return;
+    }
+    if (!isRecorded()) {
+      beforeUpgrade = settings;
+      return;
+    }
+    QueueDefinition definition = queue.definition();
+    if (definition == null || !definition.ref().replicated()) {
+      limitsSource = definition == null ? null : settings;
       return;
     }
     limitsSource = settings;
@@ -50,18 +64,20 @@ public final class RecordedRules {
     DropLimits recorded = limits != null || state == null ? limits : state.limits().present();
     DropLimits own = DropLimits.ofArguments(definition);
     DropLimits present = DropLimits.of(settings);
-    if (definition.ref().replicated() && !present.equals(recorded == null ? own : recorded)) {
+    if (!present.equals(recorded == null ? own : recorded)) {
       limits = present;
       queue.context.append(Operation.newBuilder().setSetLimits(operationFor(definition, settings)));
     }
   }
 
   /** The operation that records the limits of these settings. */
-  private static SetLimits operationFor(QueueDefinition queue, QueueSettings settings) {
+  private SetLimits operationFor(QueueDefinition definition, QueueSettings settings) {
+    DropLimits earlier =
+        beforeUpgrade == null ? DropLimits.ofArguments(definition) : DropLimits.of(beforeUpgrade);
     return SetLimits.newBuilder()
-        .setQueueId(queue.ref().id())
+        .setQueueId(queue.id())
         .setLimits(LimitCodec.encode(DropLimits.of(settings)))
-        .setOwn(LimitCodec.encode(DropLimits.ofArguments(queue)))
+        .setEarlier(LimitCodec.encode(earlier))
         .build();
   }
 
@@ -84,7 +100,7 @@ public final class RecordedRules {
     QueueDefinitions definitions = queue.context.definitions();
     Object version = definitions.settingsVersion();
     QueueSettings settings = queue.settings();
-    if ((settings == labelSource && version == labelVersion) || definitionIfRecorded() == null) {
+    if ((settings == labelSource && version == labelVersion) || !isRecorded()) {
       return;
     }
     TrashLabel found = definitions.labelOfMessages(queue.id());
@@ -105,7 +121,7 @@ public final class RecordedRules {
     }
   }
 
-  private @Nullable QueueDefinition definitionIfRecorded() {
-    return queue.context.definitions().level() >= Release.LEVEL_5 ? queue.definition() : null;
+  private boolean isRecorded() {
+    return queue.context.definitions().level() >= Release.LEVEL_5;
   }
 }
