@@ -404,7 +404,12 @@ class CommandLineTest {
     assertThat(done("queue", "delete", "planned", "--plan"))
         .isEqualTo("this would delete queue planned with 2 messages\n");
     assertThat(done("policy", "set", "all", "^planned$", "max-length=1", "--plan"))
-        .isEqualTo("policy all is set, and matches 1 queue in virtual host '/' (only a plan)\n");
+        .isEqualTo(
+            """
+            policy all is set, and matches 1 queue in virtual host '/' (only a plan)
+            this would remove 1 waiting message from 1 queue:
+              queue planned: 1 message beyond the length limit; they go to the trash
+            """);
     assertRefused("policy set all ( max-length=1 --plan", "invalid policy 'all': its pattern");
     assertRefused("user grant zoe / --plan", "user 'zoe' does not exist");
     assertThat(done("user", "add", "bob", "--plan"))

@@ -8,6 +8,8 @@ import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -152,30 +154,40 @@ class NothingDestroyedTest extends ThreeNodeFixture {
     assertThat(entries("unkept")).isEmpty();
   }
 
-  @Test
-  void waitingDeadLettersOutlastTheirRemnant() throws Exception {
+  private void fillWithWaitingLetters(String queue) throws Exception {
     declare(
-        "owing",
+        queue,
         Map.of(
             "x-dead-letter-exchange", "nowhere",
             "x-dead-letter-strategy", "at-least-once",
             "x-overflow", "reject-publish"),
         numbers(5));
-    rejectAll("owing", 5);
-    channel.queueDelete("owing");
-    String remnant =
-        quorate
-            .succeed("queue list")
-            .lines()
-            .filter(line -> line.contains("amq.deleted-"))
-            .findAny()
-            .orElseThrow()
-            .replaceAll(".*(amq[.]deleted-[0-9]+).*", "$1");
-    quorate.succeed("queue delete " + remnant);
+    rejectAll(queue, 5);
+  }
 
-    awaitAsserted(
-        () ->
-            assertThat(entries("owing")).map(NothingDestroyedTest::describe).contains("deleted 5"));
+  private List<String> remnants() {
+    return Pattern.compile("amq[.]deleted-[0-9]+")
+        .matcher(quorate.succeed("queue list"))
+        .results()
+        .map(MatchResult::group)
+        .toList();
+  }
+
+  @Test
+  void waitingDeadLettersOutlastTheirRemnantUnlessTheyAreErased() throws Exception {
+    fillWithWaitingLetters("erased");
+    quorate.succeed("queue delete erased --forever");
+    assertThat(remnants()).isEmpty();
+    for (String queue : List.of("erased.later", "owing")) {
+      fillWithWaitingLetters(queue);
+      channel.queueDelete(queue);
+      quorate.succeed(
+          "queue delete " + remnants().get(0) + (queue.equals("owing") ? "" : " --forever"));
+    }
+
+    awaitEntry("owing", "deleted", 5);
+    assertThat(entries("erased")).isEmpty();
+    assertThat(entries("erased.later")).allMatch(entry -> entry.get("remaining").getAsLong() == 0);
     quorate.succeed("trash restore owing");
     assertThat(drain("owing")).isEqualTo(numbers(5));
   }

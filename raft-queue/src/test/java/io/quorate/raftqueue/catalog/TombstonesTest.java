@@ -109,7 +109,10 @@ class TombstonesTest {
           switch (random.nextInt(20)) {
             case 0 -> new CatalogChange.DeleteVhost("shop", isForever);
             case 1, 2 -> new CatalogChange.DeleteQueue(queue.ref().id(), isForever);
-            case 3 -> new CatalogChange.LeaveRemnant(queue.ref().id(), isForever);
+            case 3 ->
+                isForever
+                    ? new CatalogChange.DeleteQueue(queue.ref().id(), true)
+                    : new CatalogChange.LeaveRemnant(queue.ref().id());
             case 4 ->
                 new CatalogChange.ForgetTombstones(List.of(1 + random.nextLong(queue.ref().id())));
             default ->

@@ -476,10 +476,11 @@ public final class ClusterBroker implements Broker {
   private CompletableFuture<CatalogResult> undefine(
       QueueRef queue, boolean mayOweLetters, @Nullable String user, boolean isForever) {
     QueueDefinition definition = catalog().queue(queue.id());
-    boolean leavesRemnant = mayOweLetters && definition != null && Remnant.isPossible(definition);
+    boolean leavesRemnant =
+        mayOweLetters && !isForever && definition != null && Remnant.isPossible(definition);
     return changeCatalog(
         leavesRemnant
-            ? new CatalogChange.LeaveRemnant(queue.id(), isForever)
+            ? new CatalogChange.LeaveRemnant(queue.id())
             : new CatalogChange.DeleteQueue(queue.id(), isForever),
         user);
   }

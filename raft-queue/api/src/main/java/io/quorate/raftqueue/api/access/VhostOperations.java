@@ -317,7 +317,7 @@ public final class VhostOperations {
               Reason.PRECONDITION_FAILED,
               "queue '%s' in vhost '%s' not empty".formatted(queue.name(), queue.vhost()))
           : broker
-              .changeCatalog(new CatalogChange.DeleteRemnant(queue.ref().id()), user)
+              .changeCatalog(new CatalogChange.DeleteRemnant(queue.ref().id(), isForever), user)
               .thenApply(done -> 0L);
     }
     CompletableFuture<Void> checked =

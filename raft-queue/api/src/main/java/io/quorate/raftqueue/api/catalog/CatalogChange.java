@@ -90,16 +90,16 @@ public sealed interface CatalogChange {
   record DeleteReplacedQueue(long id) implements QueueDeletion {}
 
   /** As {@link DeleteQueue}, but a {@link Remnant} stays. */
-  record LeaveRemnant(long id, boolean isForever) implements QueueDeletion {
-    public LeaveRemnant(long id) {
-      this(id, false);
-    }
-  }
+  record LeaveRemnant(long id) implements QueueDeletion {}
 
   /**
    * Deletes a {@link Remnant}. Other deletions spare it: they were meant for the queue that it was.
    */
-  record DeleteRemnant(long id) implements CatalogChange {}
+  record DeleteRemnant(long id, boolean isForever) implements QueueDeletion {
+    public DeleteRemnant(long id) {
+      this(id, false);
+    }
+  }
 
   /** Adds a binding. */
   record Bind(BindingDefinition binding) implements CatalogChange {}
