@@ -1,6 +1,8 @@
 package io.quorate.raftqueue.catalog;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.log.v1.DeletedDefinition;
+import io.quorate.raftqueue.api.catalog.SavedDefinitions;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -20,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * that is still here. A temporary one makes way only for those that were declared after its own
  * deletion. So many queues that existed together stay, however young they were.
  */
-final class DefinitionTrash {
+public final class DefinitionTrash {
 
   // These bounds decide the replicated state, so other values need a feature level.
   static final int FEW_TEMPORARY = 100;
@@ -171,20 +173,37 @@ final class DefinitionTrash {
     all.forEach(this::put);
   }
 
-  @Nullable DeletedDefinition get(long number) {
+  public @Nullable DeletedDefinition get(long number) {
     return entries.get(number);
   }
 
-  @Nullable DeletedDefinition ofQueue(long queueId) {
+  public @Nullable DeletedDefinition ofQueue(long queueId) {
     return byQueueId.get(queueId);
   }
 
   /** The oldest comes first. */
-  Collection<DeletedDefinition> all() {
+  public Collection<DeletedDefinition> all() {
     return entries.values();
   }
 
   long lastNumber() {
     return lastNumber;
+  }
+
+  public static SavedDefinitions contentsOf(DeletedDefinition entry) {
+    DeletedDefinition.Contents contents;
+    try {
+      contents = DeletedDefinition.Contents.parseFrom(entry.getContents());
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("cannot read deleted definitions: " + e.getMessage(), e);
+    }
+    return new SavedDefinitions(
+        contents.hasVhost() ? DefinitionCodec.decode(contents.getVhost()) : null,
+        contents.getExchangesList().stream().map(DefinitionCodec::decode).toList(),
+        contents.getQueuesList().stream().map(DefinitionCodec::decode).toList(),
+        contents.getBindingsList().stream().map(DefinitionCodec::decode).toList(),
+        contents.getPoliciesList().stream().map(DefinitionCodec::decode).toList(),
+        contents.getParametersList().stream().map(Parameters::decode).toList(),
+        contents.getUsersList().stream().map(DefinitionCodec::decode).toList());
   }
 }

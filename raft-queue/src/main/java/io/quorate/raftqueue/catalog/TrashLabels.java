@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -140,7 +141,7 @@ public final class TrashLabels {
     if (clock == null || !(change instanceof CatalogChange.Deletion deletion)) {
       return proposal;
     }
-    TrashVerdict.Builder verdict = judge(deletion, user);
+    TrashVerdict.Builder verdict = verdictOn(deletion, user);
     return verdict == null
         ? proposal
         : proposal.toBuilder()
@@ -155,7 +156,7 @@ public final class TrashLabels {
   }
 
   /** Null if the deletion does not concern the trash. */
-  private TrashVerdict.@Nullable Builder judge(
+  private TrashVerdict.@Nullable Builder verdictOn(
       CatalogChange.Deletion deletion, @Nullable String user) {
     boolean hasDefinitions = catalog.membership().level() >= Release.LEVEL_5;
     TrashVerdict.Builder verdict =
@@ -214,6 +215,11 @@ public final class TrashLabels {
   private static Disposal disposal(Disposal.Cause cause, @Nullable String user) {
     Disposal.Builder disposal = Disposal.newBuilder().setCause(cause);
     return (user == null ? disposal : disposal.setUser(user)).build();
+  }
+
+  /** Reads the deleted definitions under the catalog's lock. */
+  public <T extends @Nullable Object> T readDefinitions(Function<DefinitionTrash, T> reader) {
+    return catalog.<T>read(state -> reader.apply(state.trash()));
   }
 
   /** See {@link Tombstones}. */

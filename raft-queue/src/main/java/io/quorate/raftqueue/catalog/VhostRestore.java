@@ -3,10 +3,10 @@ package io.quorate.raftqueue.catalog;
 import io.quorate.log.v1.DeletedDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
+import io.quorate.raftqueue.api.catalog.SavedDefinitions;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
-import io.quorate.raftqueue.api.trash.SavedDefinitions;
 import java.util.Map;
 
 /**
@@ -24,7 +24,7 @@ final class VhostRestore {
 
   static CommandResult apply(long number, CatalogState state) {
     DeletedDefinition entry = state.trash().get(number);
-    SavedDefinitions saved = entry == null ? null : DeletedDefinitions.contentsOf(entry);
+    SavedDefinitions saved = entry == null ? null : DefinitionTrash.contentsOf(entry);
     VhostDefinition vhost = saved == null ? null : saved.vhost();
     if (entry == null || saved == null || vhost == null) {
       return new CommandResult.Refused(

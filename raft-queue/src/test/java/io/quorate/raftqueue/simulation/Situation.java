@@ -9,10 +9,10 @@ enum Situation {
   NEW_LEADER_HAS_EXPIRED_MESSAGE_OF_DELETED_QUEUE(2),
 
   /** The leader has accepted the consumer, and deletes the queue during the last checks. */
-  TIMED_OUT_CONSUMER_IS_LAST_OF_AUTO_DELETE_QUEUE(1544),
+  TIMED_OUT_CONSUMER_IS_LAST_OF_AUTO_DELETE_QUEUE(1905),
 
   /** A takeover runs after its request has timed out, and ends a consumer that came later. */
-  TIMED_OUT_TAKEOVER_ENDS_CONSUMER(1936),
+  TIMED_OUT_TAKEOVER_ENDS_CONSUMER(2587),
 
   /** The twin's transaction has failed, and a further copy is stored although the twin is back. */
   KEY_HAS_PASSED_TO_COPY_OF_HELD_TWIN(1129),

@@ -9,6 +9,7 @@ import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
+import io.quorate.raftqueue.api.catalog.SavedDefinitions;
 import io.quorate.raftqueue.api.catalog.SavedQueue;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -16,7 +17,6 @@ import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.rights.Permissions;
 import io.quorate.raftqueue.api.trash.DefinitionEntry;
 import io.quorate.raftqueue.api.trash.DefinitionEntry.Kind;
-import io.quorate.raftqueue.api.trash.SavedDefinitions;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 

@@ -26,7 +26,6 @@ import io.quorate.raftqueue.api.trash.DefinitionEntry;
 import io.quorate.raftqueue.api.trash.Trash;
 import io.quorate.raftqueue.api.trash.TrashEntry;
 import io.quorate.raftqueue.api.trash.UnaskedRemoval;
-import io.quorate.raftqueue.catalog.DeletedDefinitions;
 import io.quorate.raftqueue.catalog.TrashLabels;
 import io.quorate.raftqueue.client.ShardClient;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,6 @@
 package io.quorate.raftqueue.cluster.trash;
 
 import io.quorate.raftqueue.api.catalog.CatalogChange;
-import io.quorate.raftqueue.catalog.DeletedDefinitions;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

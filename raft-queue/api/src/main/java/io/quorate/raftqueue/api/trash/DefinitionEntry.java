@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.api.trash;
 
 import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.SavedDefinitions;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.List;
 import java.util.Locale;

@@ -1,12 +1,5 @@
-package io.quorate.raftqueue.api.trash;
+package io.quorate.raftqueue.api.catalog;
 
-import io.quorate.raftqueue.api.catalog.BindingDefinition;
-import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
-import io.quorate.raftqueue.api.catalog.ParameterDefinition;
-import io.quorate.raftqueue.api.catalog.PolicyDefinition;
-import io.quorate.raftqueue.api.catalog.QueueDefinition;
-import io.quorate.raftqueue.api.catalog.UserDefinition;
-import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,11 +1,11 @@
-package io.quorate.raftqueue.catalog;
+package io.quorate.raftqueue.cluster.trash;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.log.v1.DeletedDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.trash.DefinitionEntry;
-import io.quorate.raftqueue.api.trash.SavedDefinitions;
 import io.quorate.raftqueue.api.trash.TrashEntry;
+import io.quorate.raftqueue.catalog.DefinitionTrash;
+import io.quorate.raftqueue.catalog.LocalCatalog;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +19,7 @@ public record DeletedDefinitions(LocalCatalog catalog, LongSupplier clockMs, lon
 
   @Override
   public List<DefinitionEntry> list(@Nullable String vhost, @Nullable String name) {
-    return catalog.read(state -> List.copyOf(state.trash().all())).stream()
+    return catalog.trashLabels().readDefinitions(trash -> List.copyOf(trash.all())).stream()
         .filter(entry -> vhost == null || vhost.equals(entry.getVhost()))
         .filter(entry -> name == null || name.equals(entry.getName()))
         .filter(entry -> !isExpired(entry))
@@ -30,13 +30,17 @@ public record DeletedDefinitions(LocalCatalog catalog, LongSupplier clockMs, lon
   @Override
   public @Nullable DefinitionEntry find(long number) {
     return unlessExpired(
-        catalog.<@Nullable DeletedDefinition>read(state -> state.trash().get(number)));
+        catalog
+            .trashLabels()
+            .<@Nullable DeletedDefinition>readDefinitions(trash -> trash.get(number)));
   }
 
   @Override
   public @Nullable DefinitionEntry ofQueue(long queueId) {
     return unlessExpired(
-        catalog.<@Nullable DeletedDefinition>read(state -> state.trash().ofQueue(queueId)));
+        catalog
+            .trashLabels()
+            .<@Nullable DeletedDefinition>readDefinitions(trash -> trash.ofQueue(queueId)));
   }
 
   /**
@@ -44,16 +48,18 @@ public record DeletedDefinitions(LocalCatalog catalog, LongSupplier clockMs, lon
    * So their removal takes at most about a hundred entries of the log in that time.
    */
   public List<Long> findOverdue() {
-    return catalog.read(
-        state ->
-            state.trash().all().stream()
-                    .limit(1)
-                    .anyMatch(oldest -> ageMs(oldest) >= retentionMs + retentionMs / 100)
-                ? state.trash().all().stream()
-                    .filter(this::isExpired)
-                    .map(DeletedDefinition::getNumber)
-                    .toList()
-                : List.of());
+    return catalog
+        .trashLabels()
+        .readDefinitions(
+            trash ->
+                trash.all().stream()
+                        .limit(1)
+                        .anyMatch(oldest -> ageMs(oldest) >= retentionMs + retentionMs / 100)
+                    ? trash.all().stream()
+                        .filter(this::isExpired)
+                        .map(DeletedDefinition::getNumber)
+                        .toList()
+                    : List.of());
   }
 
   private long ageMs(DeletedDefinition entry) {
@@ -84,23 +90,6 @@ public record DeletedDefinitions(LocalCatalog catalog, LongSupplier clockMs, lon
         entry.getTimeMs(),
         entry.getTimeMs() + retentionMs,
         entry.getRestoredAs(),
-        () -> contentsOf(entry));
-  }
-
-  static SavedDefinitions contentsOf(DeletedDefinition entry) {
-    DeletedDefinition.Contents contents;
-    try {
-      contents = DeletedDefinition.Contents.parseFrom(entry.getContents());
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("cannot read deleted definitions: " + e.getMessage(), e);
-    }
-    return new SavedDefinitions(
-        contents.hasVhost() ? DefinitionCodec.decode(contents.getVhost()) : null,
-        contents.getExchangesList().stream().map(DefinitionCodec::decode).toList(),
-        contents.getQueuesList().stream().map(DefinitionCodec::decode).toList(),
-        contents.getBindingsList().stream().map(DefinitionCodec::decode).toList(),
-        contents.getPoliciesList().stream().map(DefinitionCodec::decode).toList(),
-        contents.getParametersList().stream().map(Parameters::decode).toList(),
-        contents.getUsersList().stream().map(DefinitionCodec::decode).toList());
+        () -> DefinitionTrash.contentsOf(entry));
   }
 }
