@@ -131,7 +131,14 @@ public final class Mover implements Work {
     QueueTransformation transformation = new QueueTransformation(context.frontend(), source);
     QueueRepair.Copier copier =
         (stored, queue) -> {
-          Message changed = DeathOrigin.afterChange(stored, transformation.apply(stored));
+          Message transformed = transformation.apply(stored);
+          if (transformed == null) {
+            throw new RefusedException(
+                Reason.COMMAND_INVALID,
+                "the transformation of '%s' fails at a message; 'quorate message move' moves it as it is"
+                    .formatted(source.name()));
+          }
+          Message changed = DeathOrigin.afterChange(stored, transformed);
           return intake.toQueue(
               Objects.requireNonNull(sender),
               LocalDestination.withRoute(changed, "", keyInTarget(stored, queue)),

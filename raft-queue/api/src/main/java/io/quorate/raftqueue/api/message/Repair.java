@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.api.message;
 
 import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.message.Commit.Deletion;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -26,7 +27,7 @@ public record Repair(
     long from,
     long to,
     boolean isPlan,
-    Commit.@Nullable Deletion deletion) {
+    @Nullable Deletion deletion) {
 
   /** As many are chosen at most, and as many skipped ones are named. */
   public static final int MAX_POSITIONS = 1_000;
