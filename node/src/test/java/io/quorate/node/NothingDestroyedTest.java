@@ -123,6 +123,67 @@ class NothingDestroyedTest extends ThreeNodeFixture {
   }
 
   @Test
+  void theDeadLettersOfANewLimitOutlastTheLimitOfTheirQueue() throws Exception {
+    declare("pay.dead", Map.of("x-max-length", 10), List.of());
+    declare(
+        "pay",
+        Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", "pay.dead"),
+        numbers(100));
+    setPolicy("pay", "{\"max-length\": 10}");
+    awaitEntry("pay.dead", "new_limit", 80);
+    assertThat(drain("pay.dead")).isEqualTo(numbers(90).subList(80, 90));
+
+    rejectAll("pay", 10);
+    awaitCount("pay.dead", 10);
+    publish("", "pay.dead", "pushes out an ordinary dead letter");
+    awaitCount("pay.dead", 10);
+    quorate.succeed("trash restore pay.dead --to paid");
+    assertThat(drain("paid")).isEqualTo(numbers(80));
+  }
+
+  @Test
+  void aRestoreAfterHalfACorrectionReturnsToTheTrash() throws Exception {
+    setPolicy("twice", "{\"message-ttl\": 86400000}");
+    declare("twice", null, numbers(100));
+    declare("twice.stream", STREAM, numbers(100));
+    setPolicy("twice", "{\"message-ttl\": 1}");
+    setPolicy("twice.stream", "{\"max-age\": \"1s\"}");
+    awaitEntry("twice", "new_limit", 100);
+    awaitEntry("twice.stream", "new_limit", 100);
+    setPolicy("twice", "{\"message-ttl\": 2}");
+    setPolicy("twice.stream", "{\"max-age\": \"2s\"}");
+
+    for (String queue : List.of("twice", "twice.stream")) {
+      quorate.succeed("trash restore " + queue);
+      awaitAsserted(
+          () ->
+              assertThat(
+                      entries(queue).stream()
+                          .mapToLong(entry -> entry.get("remaining").getAsLong())
+                          .sum())
+                  .isEqualTo(100));
+      quorate.succeed("policy delete " + queue);
+      quorate.succeed("trash restore --all " + queue);
+    }
+    assertThat(drain("twice")).isEqualTo(numbers(100));
+    assertThat(readStream("twice.stream")).isEqualTo(numbers(100));
+  }
+
+  @Test
+  void expiredLettersAreNotRestoredBeforeTheyHaveARoute() throws Exception {
+    declare("waiting", Map.of("x-message-ttl", 1, "x-dead-letter-exchange", "later"), numbers(5));
+    awaitEntry("waiting", "dead_letter_unroutable", 5);
+    assertThat(quorate.fail("trash restore waiting"))
+        .contains("'later' is missing or has no binding");
+
+    channel.exchangeDeclare("later", "fanout", true);
+    declare("due", null, List.of());
+    channel.queueBind("due", "later", "");
+    quorate.succeed("trash restore waiting");
+    awaitCount("due", 5);
+  }
+
+  @Test
   void aReusedNumberKeepsItsMessage() throws Exception {
     declare("numbered", null, List.of());
     var own = new BasicProperties.Builder().headers(Map.of("x-producer", "app", "x-sequence", 1));

@@ -281,6 +281,18 @@ class ShovelTest extends ShovelFixture {
   }
 
   @Test
+  void aMoveStopsAtAMessageWhoseTransformationFails() throws Exception {
+    declare(Route.LOCAL, Map.of("x-transform", "remove body.card"), null);
+    source.basicPublish("", from, null, "no JSON".getBytes(UTF_8));
+    source.waitForConfirmsOrDie(60_000);
+
+    assertThat(new CommandCalls(here.node(1)).fail("queue move-messages " + from + " " + to))
+        .contains("fails at a message");
+    assertThat(source.messageCount(from)).isEqualTo(1);
+    assertThat(source.messageCount(to)).isZero();
+  }
+
+  @Test
   void whatIsMovedAwayAndBackIsNoDuplicate() throws Exception {
     declare(Route.LOCAL, WINDOW_OF_KEYS, null);
     publishWithKeys(10);

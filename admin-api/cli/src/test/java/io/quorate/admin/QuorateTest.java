@@ -608,6 +608,17 @@ class QuorateTest {
   }
 
   @Test
+  void aRepeatedChangeOfAPolicySaysThatItsReportCanLackMessages() throws IOException {
+    try (ServerSocket mute = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      String endpoints = "--endpoint=127.0.0.1:" + mute.getLocalPort() + "," + cluster.endpoints();
+      Result result =
+          TestCluster.run(Map.of(), "--timeout=12s", endpoints, "policy", "delete", "none");
+      assertThat(result.err()).contains("a node has failed during the change");
+      assertThat(result.code()).isZero();
+    }
+  }
+
+  @Test
   void unreachableIsExitCode3AndNamesEveryEndpoint() {
     String endpoints = cluster.endpoints();
     cluster.close();

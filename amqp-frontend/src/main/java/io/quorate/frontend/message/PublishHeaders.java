@@ -111,7 +111,7 @@ public final class PublishHeaders {
           sequence,
           positive(headers, SEQUENCE_FLOOR),
           false,
-          true);
+          PublishOptions.Number.Origin.CLIENT);
     }
     if (!headers.containsKey(EPOCH) && !headers.containsKey(SEQUENCE_FLOOR)) {
       return null;

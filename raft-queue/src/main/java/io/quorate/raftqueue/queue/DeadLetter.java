@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param number rises in that queue
  * @param floor all dead letters of the queue below this number were forwarded
  * @param route that of the queue's settings, else {@link QueueState#routeOfLetter}
+ * @param isByNewLimit see {@code Column.BY_NEW_LIMIT}
  */
 public record DeadLetter(
     long queueId,
@@ -21,7 +22,8 @@ public record DeadLetter(
     long floor,
     Drop.Reason reason,
     Message message,
-    @Nullable LetterRoute route) {
+    @Nullable LetterRoute route,
+    boolean isByNewLimit) {
 
   /** What has become of a dead letter that was forwarded. */
   public enum Fate {
@@ -68,7 +70,7 @@ public record DeadLetter(
   public DeadLetter withRoute(LetterRoute other) {
     return other.equals(route)
         ? this
-        : new DeadLetter(queueId, number, floor, reason, message, other);
+        : new DeadLetter(queueId, number, floor, reason, message, other, isByNewLimit);
   }
 
   /** The producer that numbers the dead letters of this queue. */

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.queue;
 import io.quorate.log.v1.CloseQueue;
 import io.quorate.log.v1.ContinueCancellations;
 import io.quorate.log.v1.DeliveredMessages;
+import io.quorate.log.v1.Disposal;
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.EndTtl;
 import io.quorate.log.v1.Enqueue;
@@ -387,6 +388,8 @@ final class MessageApplier {
           queue.makeLetter(position, drop.getReason(), state.lettersAbove());
           if (isWithoutAck) {
             queue.markWithoutAck(position);
+          } else if (exit.cause() == Disposal.Cause.NEW_LIMIT) {
+            setValue(queue, Column.BY_NEW_LIMIT, position, 1);
           }
           queue.releaseKey(position);
         }

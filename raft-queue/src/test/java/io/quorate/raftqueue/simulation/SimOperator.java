@@ -161,7 +161,8 @@ final class SimOperator {
                         0,
                         Drop.Reason.REJECTED,
                         transaction.getOutgoing(0).getMessage(),
-                        null))
+                        null,
+                        false))
                 .getEnqueue()
                 .getQueueIds(0)
             : transaction.getOperationsCount() > 1

@@ -10,10 +10,14 @@ import io.quorate.admin.v1.DropTrashEntriesResponse;
 import io.quorate.admin.v1.RestoredDefinitions;
 import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.DropLimits;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.SavedQueue;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -307,7 +311,7 @@ public record TrashOperations(Services services, UserDefinition user) {
                 throw refusal(
                     entry, "its messages have returned into queue '%s'".formatted(entry.target()));
               }
-              return new TargetPreparation(services, restorerOf(entry, to), entry.queue(), to)
+              return new TargetPreparation(services, restorerOf(entry, to), modelFor(entry, to), to)
                   .run(entry.bytes())
                   .thenCompose(prepared -> requireRoute(entry, prepared))
                   .thenCompose(
@@ -315,9 +319,23 @@ public record TrashOperations(Services services, UserDefinition user) {
             });
   }
 
+  /** A new queue under another name does not inherit the limit that has removed the messages. */
+  private static SavedQueue modelFor(TrashEntry entry, String to) {
+    SavedQueue saved = entry.queue();
+    return to.isEmpty() || to.equals(entry.name())
+        ? saved
+        : new SavedQueue(
+            entry.newLimits().removeFrom(saved.definition()),
+            saved.bindings(),
+            saved.bindingCount());
+  }
+
   /** The shovel would take the restored messages, and put them into the trash again. */
   private CompletableFuture<TargetPreparation.Prepared> requireRoute(
       TrashEntry entry, TargetPreparation.Prepared prepared) {
+    if (entry.cause() == TrashEntry.Cause.DEAD_LETTER_UNROUTABLE) {
+      requireRouteForExpired(entry, prepared.target());
+    }
     if (entry.cause() != TrashEntry.Cause.UNROUTABLE) {
       return completedFuture(prepared);
     }
@@ -336,7 +354,26 @@ public record TrashOperations(Services services, UserDefinition user) {
             });
   }
 
-  /** The limit would hold when the restored messages come, and so destroy them. */
+  /** A time to live needs no consumer to make the same dead letters again. */
+  private void requireRouteForExpired(TrashEntry entry, QueueDefinition target) {
+    Catalog catalog = services.catalog();
+    QueueSettings settings = catalog.settings(target);
+    String name = settings.deadLetterExchange();
+    if (settings.messageTtl() == QueueSettings.UNLIMITED || name == null || name.isEmpty()) {
+      return;
+    }
+    ExchangeDefinition exchange = catalog.exchange(target.vhost(), name);
+    if (exchange == null
+        || (catalog.alternate(exchange) == null
+            && catalog.bindingsFrom(target.vhost(), name).isEmpty())) {
+      throw refusal(
+          entry,
+          "queue '%s' has a time to live, and its dead-letter exchange '%s' is missing or has no binding; mend that first, or restore into another queue"
+              .formatted(target.name(), name));
+    }
+  }
+
+  /** The limit would put the restored messages into the trash again. */
   private TargetPreparation.Prepared requireRaisedLimits(
       TrashEntry entry, TargetPreparation.Prepared prepared) {
     QueueDefinition target = prepared.target();

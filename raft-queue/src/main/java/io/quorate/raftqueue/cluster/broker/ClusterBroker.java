@@ -38,6 +38,7 @@ import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.api.message.PeekOptions;
 import io.quorate.raftqueue.api.message.PeekResult;
 import io.quorate.raftqueue.api.message.PublishOptions;
+import io.quorate.raftqueue.api.message.PublishOptions.Number.Origin;
 import io.quorate.raftqueue.api.message.Streams;
 import io.quorate.raftqueue.api.records.MessageRecords;
 import io.quorate.raftqueue.api.stats.LocalConsumers;
@@ -292,7 +293,8 @@ public final class ClusterBroker implements Broker {
               .setEpoch(number.epoch())
               .setSequence(number.sequence())
               .setFloor(number.floor())
-              .setIsClient(number.isOfClient()));
+              .setIsClient(number.origin() == Origin.CLIENT));
+      enqueue.setIsByNewLimit(number.origin() == Origin.NEW_LIMIT);
       enqueue.setIsKeptIfRefused(number.isKeptIfRefused());
     }
     return enqueue;

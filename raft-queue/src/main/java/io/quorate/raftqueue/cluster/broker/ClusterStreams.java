@@ -76,6 +76,7 @@ public final class ClusterStreams implements Streams {
             .setEntries(entries.data())
             .setEntryCount(entries.entries())
             .setRecordCount(entries.records())
+            .setIsByNewLimit(entries.isByNewLimit())
             .addAllFilterHashes(entries.filterHashes());
     if (!entries.reference().isEmpty()) {
       append.setReference(entries.reference());

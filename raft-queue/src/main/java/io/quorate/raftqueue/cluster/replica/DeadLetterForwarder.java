@@ -22,6 +22,7 @@ import io.quorate.raftqueue.api.message.DeadLetterFormat;
 import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.api.message.PublishOptions;
+import io.quorate.raftqueue.api.message.PublishOptions.Number.Origin;
 import io.quorate.raftqueue.api.stats.Client;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.client.JoinedCompletion;
@@ -373,7 +374,12 @@ public final class DeadLetterForwarder {
 
   private static PublishOptions.Number number(DeadLetter letter, boolean isKept) {
     return new PublishOptions.Number(
-        letter.producer(), 0, letter.number(), letter.floor(), isKept, false);
+        letter.producer(),
+        0,
+        letter.number(),
+        letter.floor(),
+        isKept,
+        letter.isByNewLimit() ? Origin.NEW_LIMIT : Origin.BROKER);
   }
 
   /**

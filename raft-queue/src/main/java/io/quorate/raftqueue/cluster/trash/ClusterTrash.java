@@ -22,6 +22,7 @@ import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.message.PublishOptions;
+import io.quorate.raftqueue.api.message.PublishOptions.Number.Origin;
 import io.quorate.raftqueue.api.trash.DefinitionEntry;
 import io.quorate.raftqueue.api.trash.Trash;
 import io.quorate.raftqueue.api.trash.TrashEntry;
@@ -361,7 +362,8 @@ public final class ClusterTrash implements Trash, AutoCloseable {
     return node.target(
             client,
             target,
-            producerOf(UUID.nameUUIDFromBytes(source.getBytes(StandardCharsets.UTF_8))))
+            producerOf(UUID.nameUUIDFromBytes(source.getBytes(StandardCharsets.UTF_8))),
+            Origin.BROKER)
         .store(part);
   }
 

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.cluster.trash;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.message.DeadLetterFormat;
+import io.quorate.raftqueue.api.message.PublishOptions.Number.Origin;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.peer.ClusterClock;
@@ -41,7 +42,7 @@ public record NodeParts(
     return config.settings().get(LimitSettings.TRASH_RETENTION).toMillis();
   }
 
-  RestoreTarget target(TrashClient client, QueueDefinition queue, String producer) {
-    return new RestoreTarget(broker.get(), client, format, queue, producer, clock.millis());
+  RestoreTarget target(TrashClient client, QueueDefinition queue, String producer, Origin origin) {
+    return new RestoreTarget(broker.get(), client, format, queue, producer, origin, clock.millis());
   }
 }

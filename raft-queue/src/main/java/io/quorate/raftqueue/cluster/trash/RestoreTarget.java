@@ -16,6 +16,7 @@ import io.quorate.raftqueue.api.message.Commit;
 import io.quorate.raftqueue.api.message.DeadLetterFormat;
 import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.api.message.PublishOptions;
+import io.quorate.raftqueue.api.message.PublishOptions.Number.Origin;
 import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.api.stream.BlockEntries;
 import io.quorate.raftqueue.api.trash.Trash.Step;
@@ -36,6 +37,7 @@ record RestoreTarget(
     DeadLetterFormat format,
     QueueDefinition queue,
     String producer,
+    Origin origin,
     long nowMs) {
 
   /** See {@link Trash#store}. */
@@ -107,7 +109,8 @@ record RestoreTarget(
         saved.hasTtlMs() ? saved.getTtlMs() : QueueSettings.UNLIMITED,
         Math.max(0, saved.getReadyAtMs() - nowMs),
         saved.hasPriority() ? saved.getPriority() : -1,
-        new PublishOptions.Number(producer, 0, saved.getPosition(), saved.getPosition()),
+        new PublishOptions.Number(
+            producer, 0, saved.getPosition(), saved.getPosition(), false, origin),
         saved.getGroup(),
         keys);
   }
@@ -170,6 +173,7 @@ record RestoreTarget(
     for (int i = 0; i < count; i++, entry.next()) {
       ids[i] = entry.offset() + entry.records();
     }
-    return new AppendedEntries(data, count, records, hashes, producer, ids, previous);
+    return new AppendedEntries(
+        data, count, records, hashes, producer, ids, previous, origin == Origin.NEW_LIMIT);
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.cluster.trash;
 
+import io.quorate.log.v1.Disposal;
 import io.quorate.log.v1.TrashChange;
 import io.quorate.log.v1.TrashLabel;
 import io.quorate.log.v1.TrashRecord;
@@ -8,6 +9,7 @@ import io.quorate.log.v1.TrashSummary;
 import io.quorate.message.v1.SavedPart;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.message.PublishOptions.Number.Origin;
 import io.quorate.raftqueue.api.trash.Trash;
 import io.quorate.raftqueue.api.trash.TrashEntry;
 import io.quorate.raftqueue.catalog.TrashLabels;
@@ -182,7 +184,9 @@ final class Restorer implements AutoCloseable {
       Trash.Step step;
       try {
         SavedPart part = await(reading.part());
-        step = await(node.target(client, target, restore.getProducer()).store(part));
+        boolean isByLimit = record.getLabel().getDisposal().getCause() == Disposal.Cause.NEW_LIMIT;
+        Origin origin = isByLimit ? Origin.NEW_LIMIT : Origin.BROKER;
+        step = await(node.target(client, target, restore.getProducer(), origin).store(part));
       } catch (ExecutionException e) {
         report(record, String.valueOf(Objects.requireNonNull(e.getCause()).getMessage()), false);
         return false;

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.leader;
 
+import io.quorate.log.v1.Append;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.ForgetRefused;
 import io.quorate.log.v1.Operation;
@@ -172,7 +173,7 @@ final class Decisions {
                 || isOverQuota(frontend, operation))) {
           decided = refusal(operation);
         } else if (operation.hasAppend()) {
-          recordLimits(operation.getAppend().getQueueId());
+          recordLimits(operation.getAppend());
         }
       }
       case SET_PAUSED -> {
@@ -333,17 +334,17 @@ final class Decisions {
   private static @Nullable Placement place(
       QueueLeader queue, Enqueue enqueue, boolean hasLease, boolean cannotWait) {
     Turn turn = queue.beginTurn(hasLease);
-    queue.recorded().recordLimits(turn.settings());
+    queue.recorded().recordArrival(turn.settings(), enqueue.getIsByNewLimit());
     if (enqueue.getProducer().getIsClient()) { // only apply knows whether the number is new
       queue.recorded().recordLabel();
     }
     return queue.place(enqueue, turn, cannotWait);
   }
 
-  private void recordLimits(long streamId) {
-    QueueLeader stream = queues.find(streamId);
+  private void recordLimits(Append append) {
+    QueueLeader stream = queues.find(append.getQueueId());
     if (stream != null) {
-      stream.recorded().recordLimits(stream.settings());
+      stream.recorded().recordArrival(stream.settings(), append.getIsByNewLimit());
     }
   }
 

@@ -48,5 +48,7 @@ public enum Column {
    * How many deliveries from this queue the broker has ended, by a timeout or with the consumer's
    * node. From level 5 on.
    */
-  INTERRUPTIONS
+  INTERRUPTIONS,
+  /** 1 for a dead letter that a limit has made which came after its message. From level 5 on. */
+  BY_NEW_LIMIT
 }

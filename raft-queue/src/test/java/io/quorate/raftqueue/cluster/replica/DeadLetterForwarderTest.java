@@ -45,7 +45,8 @@ class DeadLetterForwarderTest {
     for (long number : numbers) {
       isCurrent = number < 10 || number > 1_000;
       forwarder.forward(
-          new DeadLetter(1, number, 1, Drop.Reason.EXPIRED, Message.getDefaultInstance(), null),
+          new DeadLetter(
+              1, number, 1, Drop.Reason.EXPIRED, Message.getDefaultInstance(), null, false),
           fate -> handled.add(number));
     }
     lease.complete(null);

@@ -247,5 +247,9 @@ public final class TrashText {
           count(bindings, "binding"));
     }
     definitions.getReasonsList().forEach(reason -> out.println("  " + PlainText.printable(reason)));
+    if (definitions.getBindingsSkipped() > 0) {
+      out.println(
+          "if the other end of a binding is in the trash, restore it, and repeat this command");
+    }
   }
 }

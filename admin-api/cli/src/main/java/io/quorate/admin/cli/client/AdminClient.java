@@ -19,6 +19,7 @@ import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslContext;
 import io.quorate.admin.AnsweringNode;
 import io.quorate.admin.Credentials;
+import java.net.ConnectException;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,6 +56,8 @@ public final class AdminClient implements AutoCloseable {
 
   /** The node that served the last call, or the first one before any call. */
   private Endpoint preferred;
+
+  private boolean wasRepeated;
 
   /**
    * @param endpoints at least one, in the order of the attempts
@@ -96,6 +99,7 @@ public final class AdminClient implements AutoCloseable {
     Endpoint slow = null;
     boolean hasTimedOut = false;
     String refusal = null;
+    wasRepeated = false;
     while (!attempts.isEmpty()) {
       long shareMs =
           Math.max(1, TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime()) / attempts.size());
@@ -105,6 +109,7 @@ public final class AdminClient implements AutoCloseable {
         preferred = endpoint;
         return result;
       } catch (StatusRuntimeException e) {
+        wasRepeated |= !(e.getStatus().getCause() instanceof ConnectException);
         if (isFromNode(e)) {
           refusal = text(e);
           if (e.getStatus().getCode() != Status.Code.UNAVAILABLE
@@ -133,6 +138,11 @@ public final class AdminClient implements AutoCloseable {
             + String.join("; ", unreachable.values())
             + "; set the addresses with --endpoint or QUORATE_ADMIN"
             + (hasTimedOut ? ", or give busy nodes more time with --timeout" : ""));
+  }
+
+  /** Whether an earlier attempt of the last call has reached a node, and may have taken effect. */
+  public boolean wasRepeated() {
+    return wasRepeated;
   }
 
   /**

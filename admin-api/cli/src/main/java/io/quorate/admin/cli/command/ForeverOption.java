@@ -7,7 +7,9 @@ import picocli.CommandLine.Option;
 /** Whether a purge or a deletion passes the trash by. */
 public final class ForeverOption {
 
-  @Option(names = "--forever", description = "Pass the trash by, so that this cannot be undone.")
+  @Option(
+      names = "--forever",
+      description = "Erase instead of using the trash, so that this cannot be undone.")
   public boolean isSet;
 
   /** What the question before the change has to add. */
@@ -21,7 +23,7 @@ public final class ForeverOption {
   /** What the answer has to add; null for nothing. */
   public @Nullable String advice(@Nullable String undo) {
     return isSet
-        ? "what was purged or deleted earlier stays in the trash: see 'quorate trash list' and 'quorate trash drop'"
+        ? "anything that was removed earlier stays in the trash, if it is there: see 'quorate trash list' and 'quorate trash drop'"
         : undo;
   }
 }

@@ -144,6 +144,7 @@ public final class DefinitionsCommand extends CommandGroup {
         }
       }
       report = upload(client, file, content, options.setPlan(change.plan).build());
+      ImpactLines.warnIfRepeated(root, change, client);
     }
     root.print(
         report,

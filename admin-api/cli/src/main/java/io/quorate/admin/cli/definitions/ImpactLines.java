@@ -4,6 +4,7 @@ import static io.quorate.raftqueue.system.PlainText.shellOperand;
 import static io.quorate.raftqueue.system.PlainText.shellWord;
 
 import io.quorate.admin.Structs;
+import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.command.Deletion;
 import io.quorate.admin.cli.command.RootCommand;
 import io.quorate.admin.v1.ChangeImpact;
@@ -37,6 +38,14 @@ final class ImpactLines {
         options,
         removals(impact),
         impact.getRemovalsCount() == 0 ? effect : effect + ", and " + impact.getText());
+  }
+
+  /** A change that has taken effect already removes nothing when it is repeated. */
+  static void warnIfRepeated(RootCommand root, Deletion options, AdminClient client) {
+    if (client.wasRepeated() && !options.plan) {
+      root.printNote(
+          "a node has failed during the change, so the report can lack messages that it has removed; see 'quorate trash list'");
+    }
   }
 
   /** Prints nothing for a harmless change. */

@@ -101,6 +101,7 @@ public final class PolicyCommand extends CommandGroup {
         ImpactLines.confirm(root, options, plan.getImpact());
       }
       reply = client.call(method, request.setPlan(options.plan).build());
+      ImpactLines.warnIfRepeated(root, options, client);
     }
     String matches =
         appliesTo.equals("exchanges")
@@ -157,6 +158,7 @@ public final class PolicyCommand extends CommandGroup {
         }
       }
       DeletePolicyResponse reply = client.call(method, request.setPlan(options.plan).build());
+      ImpactLines.warnIfRepeated(root, options, client);
       String line =
           options.plan && !reply.getMissing()
               ? "this would " + deletion(name, reply)

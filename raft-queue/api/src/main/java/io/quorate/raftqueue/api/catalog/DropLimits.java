@@ -2,7 +2,7 @@ package io.quorate.raftqueue.api.catalog;
 
 import static io.quorate.raftqueue.api.catalog.QueueSettings.UNLIMITED;
 
-import java.util.Locale;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -55,14 +55,30 @@ public record DropLimits(long messageTtl, long maxLength, long maxBytes, long ma
 
   /** Lists those that are set, as the keys of a policy. */
   public String describe() {
-    return Stream.of(
-            Map.entry("message-ttl=%d", messageTtl),
-            Map.entry("max-length=%d", maxLength),
-            Map.entry("max-length-bytes=%d", maxBytes),
-            Map.entry("max-age=%ds", maxAgeMs == UNLIMITED ? UNLIMITED : maxAgeMs / 1_000))
-        .filter(limit -> limit.getValue() != UNLIMITED)
-        .map(limit -> String.format(Locale.ROOT, limit.getKey(), limit.getValue()))
+    return byKey()
+        .map(
+            limit ->
+                limit.getKey()
+                    + "="
+                    + limit.getValue()
+                    + (limit.getKey().equals("max-age") ? "s" : ""))
         .collect(Collectors.joining(" "));
+  }
+
+  /** Returns a queue without the arguments for those that are set. */
+  public QueueDefinition removeFrom(QueueDefinition queue) {
+    Map<String, Object> arguments = new LinkedHashMap<>(queue.arguments());
+    byKey().forEach(limit -> arguments.remove("x-" + limit.getKey()));
+    return queue.withArguments(arguments);
+  }
+
+  private Stream<Map.Entry<String, Long>> byKey() {
+    return Stream.of(
+            Map.entry("message-ttl", messageTtl),
+            Map.entry("max-length", maxLength),
+            Map.entry("max-length-bytes", maxBytes),
+            Map.entry("max-age", maxAgeMs == UNLIMITED ? UNLIMITED : maxAgeMs / 1_000))
+        .filter(limit -> limit.getValue() != UNLIMITED);
   }
 
   public boolean limitsLength() {

@@ -20,6 +20,7 @@ import java.util.OptionalLong;
  * @param ids with a reference one for each entry, rising as unsigned numbers; else ignored
  * @param afterId the entries are refused unless the stream has taken this id of the reference, or a
  *     higher one
+ * @param isByNewLimit see {@link PublishOptions.Number.Origin#NEW_LIMIT}
  */
 @SuppressWarnings("ArrayRecordComponent") // one for each message: a list would box them
 public record AppendedEntries(
@@ -29,11 +30,24 @@ public record AppendedEntries(
     List<Integer> filterHashes,
     String reference,
     long[] ids,
-    OptionalLong afterId) {
+    OptionalLong afterId,
+    boolean isByNewLimit) {
   public static final int MAX_ENTRIES = Block.MAX_ENTRIES;
 
   /** Leaves room for ids and hashes in {@link MessageSize#MAX_OPERATION_BYTES}. */
   public static final int MAX_BYTES = 16 << 20;
+
+  /** Those of a client. */
+  public AppendedEntries(
+      ByteString data,
+      int entries,
+      int records,
+      List<Integer> filterHashes,
+      String reference,
+      long[] ids,
+      OptionalLong afterId) {
+    this(data, entries, records, filterHashes, reference, ids, afterId, false);
+  }
 
   /** What it counts against the budget of its shard. */
   public long cost() {

@@ -123,8 +123,6 @@ public record PublishOptions(
    * @param floor all messages of the producer below this number were answered
    * @param isKeptIfRefused whether the producer keeps a refused message, which no queue then
    *     dead-letters.
-   * @param isOfClient whether a client has given the number. It may have given it to another
-   *     message before, so the trash takes what a queue does not store
    */
   public record Number(
       String producer,
@@ -132,9 +130,22 @@ public record PublishOptions(
       long sequence,
       long floor,
       boolean isKeptIfRefused,
-      boolean isOfClient) {
+      Origin origin) {
+
+    /** What a queue has to know of the sender in order to destroy no message unasked. */
+    public enum Origin {
+      BROKER,
+      /** A client may have given the number to another message before. */
+      CLIENT,
+      /**
+       * A limit that came after the message has sent it on its way, as a dead letter or through the
+       * trash. So nobody has chosen the limits of its target for it.
+       */
+      NEW_LIMIT
+    }
+
     public Number(String producer, long epoch, long sequence, long floor) {
-      this(producer, epoch, sequence, floor, false, false);
+      this(producer, epoch, sequence, floor, false, Origin.BROKER);
     }
   }
 }

@@ -92,8 +92,8 @@ public final class Removals {
 
   private Operation byRule(Removal removal, List<Long> positions, Turn turn) {
     Drop.Builder drop = drop(removal, positions, turn);
+    queue.recorded().recordLimits(turn.settings());
     if (!drop.getDeadLetter()) {
-      queue.recorded().recordLimits(turn.settings());
       queue.recorded().recordLabel();
     }
     return Operation.newBuilder().setDrop(drop).build();

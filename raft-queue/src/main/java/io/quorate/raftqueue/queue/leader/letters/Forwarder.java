@@ -374,7 +374,8 @@ public abstract class Forwarder {
               DeadLetter.number(listed.firstKey()),
               state.letterReason(letter.position),
               state.withFeedback(letter.position, message.message()),
-              state.routeOfLetter(letter.position));
+              state.routeOfLetter(letter.position),
+              messages.value(Column.BY_NEW_LIMIT, letter.position) != 0);
       sender.accept(forwarded, fate -> onForwarded(key, fate));
     }
   }

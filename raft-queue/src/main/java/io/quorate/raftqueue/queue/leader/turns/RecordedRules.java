@@ -44,7 +44,15 @@ public final class RecordedRules {
     this.queue = queue;
   }
 
-  /** A message is about to enter the queue under these settings, or to be dropped by them. */
+  /**
+   * A message is about to enter the queue. If a new limit has sent it here, it comes under no
+   * limit, so that a slip in a policy cannot destroy it at the second step.
+   */
+  public void recordArrival(QueueSettings settings, boolean isByNewLimit) {
+    recordLimits(isByNewLimit && isRecorded() ? QueueSettings.NONE : settings);
+  }
+
+  /** These settings hold for the messages that come next, or are about to drop one. */
   @SuppressWarnings("ReferenceEquality") // the queue keeps its settings until they may have changed
   public void recordLimits(QueueSettings settings) {
     if (settings == limitsSource) {
