@@ -1,6 +1,7 @@
 package io.quorate.admin;
 
 import com.google.protobuf.ByteString;
+import io.quorate.admin.definitions.CatalogBroker;
 import io.quorate.admin.v1.Node;
 import io.quorate.admin.v1.Replica;
 import io.quorate.message.v1.Delivery;
@@ -50,8 +51,6 @@ import io.quorate.raftqueue.api.stats.MessageCounts;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.api.trash.Trash;
 import io.quorate.raftqueue.catalog.LocalCatalog;
-import io.quorate.raftqueue.cluster.trash.DeletedDefinitions;
-import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -432,24 +431,9 @@ public final class InMemoryCluster {
       this.self = self;
     }
 
-    /** It stays empty. Tests with real nodes cover the trash. */
     @Override
     public Trash trash() {
-      return (Trash)
-          Proxy.newProxyInstance(
-              Trash.class.getClassLoader(),
-              new Class<?>[] {Trash.class},
-              (proxy, method, arguments) ->
-                  switch (method.getName()) {
-                    case "whyNotKept", "whySinglesNotKept", "whyNoRoom" -> null;
-                    case "unasked", "unaskedOf" -> List.of();
-                    case "definitions" ->
-                        new DeletedDefinitions(new LocalCatalog(queue -> {}), () -> 0, 0);
-                    case "entriesOf" -> CompletableFuture.completedFuture(List.of());
-                    case "list" ->
-                        CompletableFuture.completedFuture(new Trash.Contents(List.of(), List.of()));
-                    default -> throw new UnsupportedOperationException(method.getName());
-                  });
+      return CatalogBroker.emptyTrash();
     }
 
     @Override

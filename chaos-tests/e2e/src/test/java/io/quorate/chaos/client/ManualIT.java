@@ -9,6 +9,7 @@ import io.quorate.chaos.operate.ReservedPort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -56,7 +57,9 @@ class ManualIT {
 
   @Test
   void aPolicyAppliesToAMatchingQueue(Cluster cluster) throws IOException {
-    assertThat(runCommands("policies", cluster)).containsPattern("(?m)^Policy: +clicks");
+    List<String> blocks = Recipe.of("policies").blocks("sh", 2);
+    assertThat(shell(blocks.get(0), cluster)).containsPattern("(?m)^Policy: +clicks");
+    assertThat(shell(blocks.get(1), cluster)).contains("to undo this", "restored 1 of 1 message");
   }
 
   @Test

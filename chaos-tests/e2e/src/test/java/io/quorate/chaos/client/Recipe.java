@@ -42,9 +42,13 @@ public record Recipe(String text) {
 
   /** Returns the only block of code in this language. */
   String block(String language) {
+    return blocks(language, 1).get(0);
+  }
+
+  List<String> blocks(String language, int expected) {
     List<String> blocks = blocksIn(language);
-    assertThat(blocks).as("%s blocks", language).hasSize(1);
-    return blocks.get(0);
+    assertThat(blocks).as("%s blocks", language).hasSize(expected);
+    return blocks;
   }
 
   /** Returns the commands of all blocks, each in one line and without its comment. */
