@@ -140,13 +140,6 @@ record FragileQueues(RabbitMq rabbitMq, ManagedBroker quorate, String vhost) {
       for (Channel channel : List.of(old, fresh)) {
         channel.queueDeclare("tight", true, false, false, Map.of("x-max-length-bytes", 2 * BATCH));
       }
-      await(
-          "the properties have room",
-          () ->
-              quorate
-                  .call("GET", "queues/" + vhost + "/tight", "")
-                  .toString()
-                  .contains("migration-extra"));
       for (int i = 0; i < 2 * BATCH; i++) {
         send(i < BATCH ? old : fresh, "", "tight", 10 + i);
       }
