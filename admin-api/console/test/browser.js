@@ -532,7 +532,7 @@ for (let i = 0; i < 9; i++) {
 await api('DELETE', `queues/${shop}/cart.0/contents`)
 await button(`Delete … ${shop}`).click()
 await button('Delete').click()
-await button('Undo').waitFor()
+await text(`Deleted virtual host ${shop}.`) // until then, the offer is that of the last deletion
 // the offer follows the trash; the real one is too large to fill, so only its replies say that entries have yielded
 const kept = await api('GET', `quorate/v1/trash?vhost=${shop}`)
 for (const [prefix, part, offers] of [['cart.1', 'A part of this', 1], ['c', 'This', 0]]) {
