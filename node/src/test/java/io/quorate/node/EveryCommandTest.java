@@ -353,6 +353,7 @@ class EveryCommandTest {
       case "--amqp" -> "amqp://127.0.0.1:" + nodes.node(1).amqpPort();
       case "--key" -> operatorKey();
       case "--id" -> "0-1";
+      case "--cause" -> "purged";
       case "DIR" -> {
         String backup = Files.createTempDirectory(directory, "backup").toString();
         if (group.equals("backup")) {

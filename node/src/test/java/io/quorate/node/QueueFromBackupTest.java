@@ -29,7 +29,7 @@ class QueueFromBackupTest extends ThreeNodeFixture {
             .matcher(Files.readString(Path.of("..", "docs", "trash.md")))
             .results()
             .toList();
-    assertThat(blocks).hasSize(2);
+    assertThat(blocks).hasSize(3);
     for (MatchResult block : blocks) {
       block
           .group(1)

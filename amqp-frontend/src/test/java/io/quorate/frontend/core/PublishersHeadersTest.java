@@ -187,6 +187,7 @@ class PublishersHeadersTest extends ChannelFixture {
             Map.of("x-producer", 17, "x-sequence", 1),
             Map.of("x-producer", "#1", "x-sequence", 1),
             Map.of("x-group", 17),
+            Map.of("x-delay", Long.MAX_VALUE),
             Map.of("x-delay", "9".repeat(30)),
             Map.of("x-delay", 600_000.5),
             Map.of("x-delay", "soon"),
@@ -210,15 +211,14 @@ class PublishersHeadersTest extends ChannelFixture {
   }
 
   @Test
-  void a_delay_beyond_ten_years_is_refused_wherever_it_would_count() throws Exception {
+  void a_delay_beyond_ten_years_is_refused_at_a_delaying_exchange() throws Exception {
     String text = "9".repeat(30);
     declareDelayingExchange();
-    assertDelayIsRefused("", 315_360_000_001L);
     for (Object delay : List.of(315_360_000_001L, text, Double.POSITIVE_INFINITY)) {
       assertDelayIsRefused(work, delay);
     }
     try (RawAmqp10Client client =
-        sendAmqp10("/queues/" + work, Map.of(new Symbol("x-delay"), Long.MAX_VALUE), Map.of())) {
+        sendAmqp10("/exchanges/" + work, Map.of(new Symbol("x-delay"), Long.MAX_VALUE), Map.of())) {
       assertThat(String.valueOf(client.next(Detach.class).error()))
           .contains("invalid header 'x-delay'");
     }

@@ -11,7 +11,6 @@ import io.quorate.raftqueue.api.catalog.BoundedRouting;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.DelayHeader;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
-import io.quorate.raftqueue.api.catalog.FieldValues;
 import io.quorate.raftqueue.api.catalog.KeyHeaders;
 import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
@@ -186,17 +185,14 @@ public final class Router {
   private long delayAtExchange(Publication message) {
     Object header = message.headers().get(DelayHeader.NAME);
     long delayMs = DelayHeader.millis(header);
-    if (delayMs == 0) {
+    if (delayMs == 0 || !passesDelayingExchange(message)) {
       return 0;
     }
-    boolean isAtExchange = passesDelayingExchange(message);
-    if (isOfPublisher
-        && DelayHeader.isTooLong(header)
-        && (isAtExchange || (delaysEverywhere && FieldValues.isInteger(header)))) {
+    if (isOfPublisher && DelayHeader.isTooLong(header)) {
       throw PublishHeaders.invalid(
           DelayHeader.NAME, "at most " + QueueArgument.MAX_MILLIS + " milliseconds (ten years)");
     }
-    return isAtExchange ? delayMs : 0;
+    return delayMs;
   }
 
   private boolean passesDelayingExchange(Publication message) {
