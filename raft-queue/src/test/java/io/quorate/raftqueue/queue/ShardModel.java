@@ -912,7 +912,8 @@ final class ShardModel {
         message.placement.getTtlFromMs(),
         message.retryFrom,
         message.isReplaced ? 1L : 0L,
-        message.interruptions);
+        message.interruptions,
+        0L); // these entries set no limits, so none is new
   }
 
   private static long digest(long queue, String producer, long epoch, Set<Long> numbers) {
