@@ -353,7 +353,7 @@ class ConversionTest {
                 1_000,
                 5_000,
                 7,
-                new PublishOptions.Number("p", 0, 3, 0),
+                new PublishOptions.Number("p", 0, 3, 0, false, PublishOptions.Number.Origin.CLIENT),
                 PublishOptions.group("g")));
     Message visible = message.sendTo("", List.of("q")).toStored(message.options());
     assertThat(Amqp10Message.of(visible).headers())
