@@ -2,12 +2,54 @@ package io.quorate.raftqueue.settings;
 
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
-/** Suggests names for misspelled ones. */
+/** Suggests names for misspelled ones, and decides whether a name is misspelled. */
 public final class Suggestions {
 
+  /** A shorter name resembles too many others. */
+  private static final int MIN_LETTERS = 3;
+
+  private static final Pattern NO_LETTER = Pattern.compile("[^\\p{L}\\p{N}]");
+
   private Suggestions() {}
+
+  /**
+   * The known name that the author of an unknown one has almost certainly meant, so that a format
+   * which allows unknown names can refuse it. The two differ only in case and punctuation ({@code
+   * apply_to}), or also by a slip of the finger ({@code durabel}) or an abbreviation ({@code
+   * args}). It is stricter than {@link #nearest}, whose answer is only a hint.
+   *
+   * @param known all valid names, also those that have no effect
+   * @return empty if the name is known itself, or resembles none
+   */
+  public static Optional<String> nearMiss(String given, Collection<String> known) {
+    if (known.contains(given)) {
+      return Optional.empty();
+    }
+    String letters = letters(given);
+    return known.stream()
+        .filter(candidate -> resembles(letters, letters(candidate)))
+        .min(
+            Comparator.comparingInt((String candidate) -> distance(letters, letters(candidate)))
+                .thenComparing(Comparator.naturalOrder()));
+  }
+
+  private static String letters(String name) {
+    return NO_LETTER.matcher(name).replaceAll("").toLowerCase(Locale.ROOT);
+  }
+
+  private static boolean resembles(String given, String known) {
+    if (given.length() < MIN_LETTERS) {
+      return given.equals(known);
+    }
+    int slips = known.length() < 8 ? 1 : 2;
+    String stem = given.length() > MIN_LETTERS ? given.replaceFirst("s$", "") : given;
+    return known.startsWith(stem)
+        || (given.length() <= known.length() + slips && distance(given, known) <= slips);
+  }
 
   /**
    * The known name with the fewest differences. At most a third of the characters can differ, and

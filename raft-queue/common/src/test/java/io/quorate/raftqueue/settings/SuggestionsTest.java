@@ -3,6 +3,7 @@ package io.quorate.raftqueue.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Map;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.AlphaChars;
@@ -24,6 +25,26 @@ class SuggestionsTest {
     List<String> known = List.of("amqp.port", "http.port", "data.dir");
     assertThat(Suggestions.nearest("amqp-port", known)).contains("amqp.port");
     assertThat(Suggestions.nearest("zookeeper", known)).isEmpty();
+  }
+
+  @Test
+  void aNearMissDiffersInCasePunctuationASlipOrAnAbbreviation() {
+    List<String> known =
+        List.of("apply-to", "routing_key", "arguments", "durable", "name", "tags", "destination");
+    Map.of(
+            "apply_to", "apply-to",
+            "applyTo", "apply-to",
+            "routing-key", "routing_key",
+            "args", "arguments",
+            "argumetns", "arguments",
+            "durabel", "durable",
+            "NAME", "name",
+            "name ", "name",
+            "tag", "tags")
+        .forEach((given, meant) -> assertThat(Suggestions.nearMiss(given, known)).contains(meant));
+    for (String other : List.of("name", "node", "description", "comment", "a", "", "_")) {
+      assertThat(Suggestions.nearMiss(other, known)).as(other).isEmpty();
+    }
   }
 
   @Property
