@@ -49,6 +49,7 @@ public record QueueMoves(Services services) {
       return services
           .changes()
           .make(new CatalogChange.CancelMove(id), request.getPlan())
+          .thenRun(() -> requireStillIn(place.shard(), id))
           .thenApply(done -> response.setToShard(move.to()).build());
     }
     response.setToShard(request.getShard());
@@ -61,6 +62,16 @@ public record QueueMoves(Services services) {
                     ? services.stats().of(List.of(queue), statsMs)
                     : CompletableFuture.completedFuture(List.<QueueStatsCollector.Figures>of()))
         .thenApply(found -> withSize(response, found));
+  }
+
+  /** The catalog also accepts the cancellation of a move that has just ended. */
+  private void requireStillIn(int shard, long id) {
+    QueuePlace place = services.catalog().place(id);
+    if (place != null && place.shard() != shard) {
+      throw new RefusedException(
+          Reason.PRECONDITION_FAILED,
+          "the queue has moved to shard %d: it is too late to cancel".formatted(place.shard()));
+    }
   }
 
   private static MoveQueueResponse withSize(

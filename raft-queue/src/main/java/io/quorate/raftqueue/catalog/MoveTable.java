@@ -140,7 +140,7 @@ final class MoveTable {
           : refuse(queue, "is moving to shard %d already".formatted(known.to()));
     }
     if (start.shard() == queue.ref().shard()) {
-      return refuse(queue, "is in shard %d already".formatted(start.shard()));
+      return CommandResult.DONE; // A repeated request may have seen the move still under way.
     }
     if (!membership.shards().containsKey(start.shard())) {
       return refuse(

@@ -67,6 +67,20 @@ class MoveTableTest {
   }
 
   @Test
+  void aRepeatedRequestSucceedsAtEachStepOfTheMove() {
+    found(2);
+    long number = start();
+    for (CatalogChange step : List.of(new CommitMove(1, number), new FinishMove(1, number, 1))) {
+      apply(step);
+      List<QueueMove> before = catalog.moves();
+
+      assertThat(apply(new MoveQueue(1, 1, "again"))).isEqualTo(CommandResult.DONE);
+      assertThat(catalog.moves()).isEqualTo(before);
+    }
+    assertThat(catalog.moves()).isEmpty();
+  }
+
+  @Test
   void aCommittedMoveSurvivesASnapshotAndCannotBeCancelled() throws IOException {
     found(2);
     long number = start();
