@@ -171,7 +171,7 @@ public final class Judge {
             "delivered from '%s', to which nothing led it".formatted(queue),
             number,
             Set.copyOf(topology.queues()));
-      } else if (!step.action().text("answer").equals("ack") && !Salvage.isQueue(queue)) {
+      } else if (!step.action().text("answer").equals("ack") && !isSalvagedStream(queue)) {
         Search search = search(message);
         if (!search.endsIn(queue) && isComplete()) {
           reportLoss(message, search, "seen in '" + queue + "'");
@@ -182,7 +182,13 @@ public final class Judge {
   }
 
   private boolean canReach(Message message, String queue) {
-    return traffic.reach(message.publish()).contains(queue) || queue.startsWith(Action.REMNANT);
+    return traffic.reach(message.publish()).stream()
+        .anyMatch(reached -> topology.canBeKnownAs(reached, queue));
+  }
+
+  /** A reader of a stream answers nothing, and the topology lacks the streams of the drain. */
+  private boolean isSalvagedStream(String queue) {
+    return Salvage.isQueue(queue) && topology.isStream(Salvage.originOf(queue));
   }
 
   private void checkRestores() {

@@ -226,10 +226,8 @@ final class Search {
     return false;
   }
 
-  /** The name of a remnant does not tell which queue it was. */
-  private static boolean isSalvageOf(String queue, String salvage) {
-    String origin = Salvage.originOf(salvage);
-    return Salvage.isQueue(salvage) && (origin.equals(queue) || origin.startsWith(Action.REMNANT));
+  private boolean isSalvageOf(String queue, String salvage) {
+    return Salvage.isQueue(salvage) && topology.canBeKnownAs(queue, Salvage.originOf(salvage));
   }
 
   /** A restored message has what was left of its own time to live. */

@@ -54,6 +54,12 @@ final class Topology {
     return rules(queue, Span.ALWAYS).anyMatch(one -> one.has(key));
   }
 
+  /** The name of a remnant does not tell which queue it was, but it has only dead letters. */
+  boolean canBeKnownAs(String queue, String name) {
+    return name.equals(queue)
+        || (name.startsWith(Action.REMNANT) && hasEver(queue, "dead-letter-exchange"));
+  }
+
   /** A scenario declares a name always with the same arguments. */
   private Map<String, Object> arguments(String name) {
     return steps

@@ -246,6 +246,34 @@ class JudgeTest {
   }
 
   @Test
+  void aRemnantHasOnlyDeadLetters() {
+    UnaryOperator<Planted> leavingRemnant =
+        history ->
+            history
+                .publish("q", 1)
+                .take("q", "reject", 0)
+                .then(Verb.DELETE, "q")
+                .salvage(Action.REMNANT + 1, 0);
+
+    leavingRemnant.apply(queue(lettersTo("missing"))).isAllowed();
+    leavingRemnant.apply(queue()).isForbidden();
+  }
+
+  @Test
+  void aRestoredMessageStaysUntilItIsAcked() {
+    Supplier<Planted> requeued =
+        () ->
+            queue()
+                .publish("q", 1)
+                .then(Verb.PURGE, "q")
+                .then(Verb.SALVAGE, "q")
+                .take(Salvage.queueFor("q"), "requeue", 0);
+
+    requeued.get().ack(Salvage.queueFor("q"), 0).isAllowed();
+    requeued.get().isForbidden();
+  }
+
+  @Test
   void aDeadLetterHasToArrive() {
     queue().publish("q", 1).take("q", "reject", 0).isAllowed();
     queue(lettersTo("sink")).publish("q", 1).take("q", "reject", 0).ack("sink", 0).isAllowed();
