@@ -177,7 +177,8 @@ final class Publisher {
             List.copyOf(filterHashes),
             reference,
             sent,
-            open == null ? OptionalLong.empty() : open.before(sent[0]));
+            open == null ? OptionalLong.empty() : open.before(sent[0]),
+            /* isByNewLimit= */ false);
     if (open != null) {
       open.onSent(sent);
     }

@@ -253,7 +253,14 @@ class StreamFailoverTest {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     ByteBuffer data = ByteBuffer.allocate(4 + bytes.length).putInt(bytes.length).put(bytes);
     return new AppendedEntries(
-        ByteString.copyFrom(data.flip()), 1, 1, List.of(), "", new long[0], OptionalLong.empty());
+        ByteString.copyFrom(data.flip()),
+        1,
+        1,
+        List.of(),
+        "",
+        new long[0],
+        OptionalLong.empty(),
+        false);
   }
 
   private static Commit.Publish to(QueueRef queue, String text) {

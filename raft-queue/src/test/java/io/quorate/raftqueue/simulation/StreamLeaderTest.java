@@ -418,7 +418,7 @@ class StreamLeaderTest {
     }
     long[] ids = LongStream.range(firstId, firstId + count).toArray();
     return new AppendedEntries(
-        ByteString.copyFrom(data.flip()), count, count, List.of(), reference, ids, afterId);
+        ByteString.copyFrom(data.flip()), count, count, List.of(), reference, ids, afterId, false);
   }
 
   private StreamStats stats() {

@@ -37,18 +37,6 @@ public record AppendedEntries(
   /** Leaves room for ids and hashes in {@link MessageSize#MAX_OPERATION_BYTES}. */
   public static final int MAX_BYTES = 16 << 20;
 
-  /** Those of a client. */
-  public AppendedEntries(
-      ByteString data,
-      int entries,
-      int records,
-      List<Integer> filterHashes,
-      String reference,
-      long[] ids,
-      OptionalLong afterId) {
-    this(data, entries, records, filterHashes, reference, ids, afterId, false);
-  }
-
   /** What it counts against the budget of its shard. */
   public long cost() {
     return 2 * MessageSize.QUEUE_COST

@@ -70,9 +70,8 @@ public final class RecordedRules {
     limitsSource = settings;
     QueueState state = queue.state();
     DropLimits recorded = limits != null || state == null ? limits : state.limits().present();
-    DropLimits own = DropLimits.ofArguments(definition);
     DropLimits present = DropLimits.of(settings);
-    if (!present.equals(recorded == null ? own : recorded)) {
+    if (!present.equals(recorded == null ? DropLimits.ofArguments(definition) : recorded)) {
       limits = present;
       queue.context.append(Operation.newBuilder().setSetLimits(operationFor(definition, settings)));
     }
