@@ -176,7 +176,7 @@ class DrainJobsTest extends ThreeNodeFixture {
       CommandCalls atNode = new CommandCalls(nodes.node(node));
       awaitAsserted(() -> assertThat(atNode.fail(GIVE_UP)).contains(jobs + alone + "'lonely';"));
     }
-    quorate.succeed("node drain 1");
+    quorate.succeed("node drain 1 --no-wait");
     try {
       assertRemaining(jobs + alone + "'shared', 'lonely'");
     } finally {

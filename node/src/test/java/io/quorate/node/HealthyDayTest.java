@@ -113,7 +113,7 @@ class HealthyDayTest extends ThreeNodeFixture {
 
   @Test
   void aDrainedNodeIsANoticeAndGetsNoNewClients() throws Exception {
-    quorate.succeed("node drain 2");
+    quorate.succeed("node drain 2 --no-wait");
     try {
       awaitAsserted(
           () -> assertThat(page(2, "/health/ready?scope=clients").body()).contains("drained"));

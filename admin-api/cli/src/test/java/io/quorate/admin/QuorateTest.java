@@ -17,6 +17,8 @@ import io.quorate.raftqueue.api.catalog.QueueMove;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.cluster.Release;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
@@ -248,7 +250,8 @@ class QuorateTest {
   @Test
   void aChangeThatTheClustersOwnChangesOvertakeIsDecidedAgain() {
     cluster.state.overtakingChanges = 3;
-    assertThat(cluster.quorate("node", "drain", "2").out()).startsWith("node 2 is draining\n");
+    assertThat(cluster.quorate("node", "drain", "2", "--no-wait").out())
+        .startsWith("node 2 is draining\n");
     assertThat(cluster.quorate("node", "list").out()).contains("up, draining");
 
     for (int node = 1; node <= 3; node++) {
@@ -270,7 +273,7 @@ class QuorateTest {
             node 2 is draining (only a plan)
               when this is done, 1 more node may fail
             """);
-    assertThat(cluster.quorate("node", "drain", "2"))
+    assertThat(cluster.quorate("node", "drain", "2", "--no-wait"))
         .isEqualTo(
             new Result(
                 0,
@@ -279,15 +282,15 @@ class QuorateTest {
                   when this is done, 1 more node may fail
                 """,
                 ""));
-    assertThat(cluster.quorate("node", "drain", "2").out())
+    assertThat(cluster.quorate("node", "drain", "2", "--no-wait").out())
         .isEqualTo("node 2 already is draining\n");
     assertThat(cluster.quorate("node", "list").out()).contains("up, draining");
     assertThat(cluster.quorate("node", "resume", "2").out()).startsWith("node 2 is active\n");
-    assertThat(cluster.quorate("node", "remove", "3").out())
+    assertThat(cluster.quorate("node", "remove", "3", "--no-wait").out())
         .isEqualTo("node 3 is leaving\n  when this is done, no node may fail\n");
     assertThat(cluster.quorate("cluster", "status").out())
         .contains("node 3 is leaving: its replicas are being moved");
-    cluster.quorate("node", "remove", "2");
+    cluster.quorate("node", "remove", "2", "--no-wait");
     assertThat(cluster.quorate("node", "remove", "1"))
         .isEqualTo(
             new Result(
@@ -296,6 +299,33 @@ class QuorateTest {
                 "quorate: no other node is active: expected at least one that remains; 'quorate node resume' makes a drained node active again\n"));
     assertThat(cluster.quorate("node", "drain", "7").err())
         .isEqualTo("quorate: node 7 does not exist: expected one of [1, 2, 3]\n");
+  }
+
+  @Test
+  void aRemovalWaitsForItsEndAndFailsIfItIsCancelled() throws Exception {
+    CompletableFuture<Void> waits = new CompletableFuture<>();
+    StringWriter err =
+        new StringWriter() {
+          @Override
+          public void write(String text, int offset, int length) {
+            super.write(text, offset, length);
+            waits.complete(null);
+          }
+        };
+    CompletableFuture<Integer> code =
+        CompletableFuture.supplyAsync(
+            () ->
+                Quorate.run(
+                    new String[] {"node", "remove", "3"},
+                    new PrintWriter(new StringWriter()),
+                    new PrintWriter(err),
+                    Map.of(Quorate.ENVIRONMENT_VARIABLE, cluster.endpoints())));
+    waits.get(60, TimeUnit.SECONDS);
+
+    cluster.quorate("node", "resume", "3");
+
+    assertThat(code.get(60, TimeUnit.SECONDS)).isEqualTo(1);
+    assertThat(err.toString()).contains("still has replicas", "removal of node 3 was cancelled");
   }
 
   @Test

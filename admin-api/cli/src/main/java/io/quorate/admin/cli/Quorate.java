@@ -63,10 +63,11 @@ import picocli.CommandLine.UnmatchedArgumentException;
     versionProvider = Quorate.Version.class,
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
-      "0:Success.",
-      "1:A node refused the command or failed to run it.",
+      "0:The command has done all its work.",
+      "1:It was refused, has failed, has done only a part, or has not ended in time.",
       "2:The command line is invalid; nothing was sent.",
-      "3:No node replied in time."
+      "3:No node replied in time.",
+      "4:The output is incomplete, because a node or a shard did not reply."
     },
     optionListHeading = "%nOptions:%n",
     commandListHeading = "%nCommands:%n",

@@ -17,6 +17,11 @@ public final class AdminException extends RuntimeException {
     return new AdminException(ExitCodes.FAILED, message);
   }
 
+  /** For a command that has printed or written what it could get. */
+  public static AdminException incomplete(String message) {
+    return new AdminException(ExitCodes.INCOMPLETE, message);
+  }
+
   static AdminException unreachable(String message) {
     return new AdminException(ExitCodes.UNREACHABLE, message);
   }

@@ -3,10 +3,10 @@ package io.quorate.admin.cli.client;
 /** The exit codes of {@code quorate}; documented in its help and in docs/admin.md. */
 public final class ExitCodes {
 
-  /** Success. */
+  /** The command has done all its work. */
   public static final int OK = 0;
 
-  /** A node refused the command or failed to run it. */
+  /** The command was refused, has failed, has done only a part, or has not ended in time. */
   public static final int FAILED = 1;
 
   /** The command line is invalid; nothing was sent. */
@@ -14,6 +14,9 @@ public final class ExitCodes {
 
   /** No node replied in time. */
   public static final int UNREACHABLE = 3;
+
+  /** The output is incomplete, because a node or a shard did not reply. */
+  public static final int INCOMPLETE = 4;
 
   private ExitCodes() {}
 }

@@ -4,6 +4,7 @@ import io.quorate.admin.EnumNames;
 import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.client.AdminException;
 import io.quorate.admin.cli.command.CommandGroup;
+import io.quorate.admin.cli.command.Waiting;
 import io.quorate.admin.cli.text.Durations;
 import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.cli.text.Words;
@@ -20,10 +21,12 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -103,7 +106,7 @@ public final class NodeCommand extends CommandGroup {
   @Command(
       name = "drain",
       description = {
-        "Let a node lead no shards and take no new jobs, so that it can be stopped.",
+        "Let a node lead no shards and take no new jobs, and wait until it can be stopped.",
         "",
         "It keeps its replicas and its clients. Its consumers get no new messages of a queue that"
             + " has a consumer on another node."
@@ -112,32 +115,33 @@ public final class NodeCommand extends CommandGroup {
   void drain(
       @Parameters(paramLabel = "NODE", description = "Number of the node.") int node,
       @Option(names = "--plan", description = Words.PLAN) boolean plan,
-      @Option(
-              names = "--wait",
-              paramLabel = "TIME",
-              converter = Durations.class,
-              description = "Return when the node can be stopped; fail after this time.")
-          @Nullable Duration wait,
+      @Mixin Waiting waiting,
       @Option(
               names = NodeJobs.OPTION,
               description =
                   "Also wait until the node's clients have acknowledged all their messages, and"
                       + " show the progress. Without --wait there is no time limit.")
           boolean awaitsJobs) {
+    boolean waits = waiting.isWanted();
+    if (awaitsJobs && !waits) {
+      throw invalid("expected either " + NodeJobs.OPTION + " or --no-wait");
+    }
     try (AdminClient client = root.connect()) {
-      StatusWait status = newWait(client, wait);
+      StatusWait status = newWait(client, waiting.limit());
       if (awaitsJobs) {
         NodeJobs.requireSupport(status.read());
       }
       set(plan, node, NodeState.NODE_STATE_DRAINING, "is draining");
-      if (plan || (wait == null && !awaitsJobs)) {
+      if (plan || !waits) {
         return;
       }
       if (awaitsJobs) {
         Notes notes = beginNotes();
         status.await(JOBS_POLL_MS, () -> notes.show(whyNotIdle(client, status.read(), node)));
       } else {
-        GetStatusResponse last = status.await(POLL_MS, () -> whyNotToStop(status.read(), node));
+        Function<GetStatusResponse, @Nullable String> obstacle =
+            explained(waiting, now -> whyNotToStop(now, node));
+        GetStatusResponse last = status.await(POLL_MS, () -> obstacle.apply(status.read()));
         NodeJobs.mention(root, client, last, node);
       }
       root.printNote("node " + node + " can be stopped now");
@@ -158,22 +162,18 @@ public final class NodeCommand extends CommandGroup {
       description = {
         "Move the replicas of a node to other nodes, and then remove the node.",
         "",
-        "The node may be dead. Without --wait the work continues when this command has returned:"
-            + " 'quorate node list' shows how far it is. The number of a removed node is not used"
-            + " again."
+        "The node may be dead. If the command is interrupted, the work goes on. The number of a"
+            + " removed node is not used again."
       })
   void remove(
       @Parameters(paramLabel = "NODE", description = "Number of the node.") int node,
       @Option(names = "--plan", description = Words.PLAN) boolean plan,
-      @Option(
-              names = "--wait",
-              paramLabel = "TIME",
-              converter = Durations.class,
-              description = "Return when the node is removed; fail after this time.")
-          @Nullable Duration wait) {
+      @Mixin Waiting waiting) {
+    boolean waits = waiting.isWanted();
     set(plan, node, NodeState.NODE_STATE_LEAVING, "is leaving");
-    if (wait != null && !plan) {
-      await(wait, status -> whyNotRemoved(status, node));
+    if (waits && !plan) {
+      AtomicBoolean wasLeaving = new AtomicBoolean();
+      await(waiting.limit(), explained(waiting, status -> whyNotRemoved(status, node, wasLeaving)));
       root.printNote("node " + node + " was removed");
     }
   }
@@ -211,6 +211,16 @@ public final class NodeCommand extends CommandGroup {
     }
   }
 
+  /** A wait without a limit never names its obstacle in an error, so it does so meanwhile. */
+  private Function<GetStatusResponse, @Nullable String> explained(
+      Waiting waiting, Function<GetStatusResponse, @Nullable String> obstacle) {
+    if (waiting.limit() != null) {
+      return obstacle;
+    }
+    Notes notes = beginNotes();
+    return status -> notes.show(obstacle.apply(status));
+  }
+
   private Notes beginNotes() {
     spec.commandLine().getOut().flush(); // or what was printed would follow the notes
     return new Notes(root);
@@ -238,10 +248,22 @@ public final class NodeCommand extends CommandGroup {
         : "node %d must not stop, since no node may fail".formatted(number);
   }
 
-  private static @Nullable String whyNotRemoved(GetStatusResponse status, int number) {
-    return status.getNodesList().stream().anyMatch(node -> node.getId() == number)
-        ? "node %d still has replicas".formatted(number)
-        : null;
+  /**
+   * @param wasLeaving tells a cancelled removal from one that the answering node has not seen yet
+   */
+  private static @Nullable String whyNotRemoved(
+      GetStatusResponse status, int number, AtomicBoolean wasLeaving) {
+    for (Node node : status.getNodesList()) {
+      if (node.getId() == number) {
+        if (node.getState() == NodeState.NODE_STATE_LEAVING) {
+          wasLeaving.set(true);
+        } else if (wasLeaving.get()) {
+          throw AdminException.failed("the removal of node %d was cancelled".formatted(number));
+        }
+        return "node %d still has replicas".formatted(number);
+      }
+    }
+    return null;
   }
 
   /**
