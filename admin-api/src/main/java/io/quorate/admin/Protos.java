@@ -44,11 +44,13 @@ public final class Protos {
   /**
    * Sets the fields of a message, and returns it.
    *
-   * @param others the fields that are left to the caller
+   * @param others the fields that are left to the caller, as {@link Incomplete#FIELD} always is
    */
   public static <B extends Message.Builder> B fill(Object source, B message, String... others) {
     for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
-      Object value = List.of(others).contains(field.getName()) ? null : read(source, field);
+      boolean isLeft =
+          List.of(others).contains(field.getName()) || field.getName().equals(Incomplete.FIELD);
+      Object value = isLeft ? null : read(source, field);
       if (value == null) {
         continue;
       }

@@ -78,7 +78,7 @@ class ProtosTest {
         pair(ParameterDefinition.class, Parameter.newBuilder()),
         pair(PolicyDefinition.class, Policy.newBuilder(), "settings"),
         pair(QueueRepairs.RepairView.class, RepairMessagesResponse.newBuilder()),
-        pair(Story.Stories.class, FindMessagesResponse.newBuilder()),
+        pair(Story.Stories.class, FindMessagesResponse.newBuilder(), "incomplete"),
         pair(StreamStats.class, io.quorate.admin.v1.StreamStats.newBuilder()),
         pair(TrashOperations.RestoreView.class, RestoreTrashEntryResponse.newBuilder()),
         pair(UnroutableKeys.Key.class, ListFlowsResponse.UnroutableKey.newBuilder(), "client"),

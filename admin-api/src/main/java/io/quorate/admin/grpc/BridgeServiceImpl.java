@@ -49,7 +49,7 @@ final class BridgeServiceImpl implements Methods.Service {
       ListBridgesRequest request, Call call) {
     Right.requireVisible(call.user(), request.getVhost());
     return bridges
-        .status(call.user())
+        .status(call.user(), call.gathering())
         .thenApplyAsync(all -> list(call.user(), request, all), services.executor());
   }
 

@@ -88,7 +88,7 @@ final class ClientServiceImpl implements Methods.Service {
     Predicate<ConnectionView> isChosen =
         one -> isWanted(request.getVhost(), one.vhost()) && isWanted(request.getUser(), one.user());
     return clients
-        .connections(call.user(), isChosen, call.statsMs())
+        .connections(call.user(), isChosen, call.gathering())
         .thenApply(found -> toConnections(found, request.getMaxItems()));
   }
 
@@ -147,7 +147,7 @@ final class ClientServiceImpl implements Methods.Service {
   private CompletableFuture<ListChannelsResponse> listChannels(
       ListChannelsRequest request, Call call) {
     return clients
-        .channels(call.user(), one -> isWanted(request.getVhost(), one.vhost()), call.statsMs())
+        .channels(call.user(), one -> isWanted(request.getVhost(), one.vhost()), call.gathering())
         .thenApply(found -> toChannels(found, request.getMaxItems()));
   }
 
@@ -184,12 +184,12 @@ final class ClientServiceImpl implements Methods.Service {
     long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(call.statsMs());
     return clients
         .consumers(
-            call.user(), one -> isWanted(request.getVhost(), one.queue().vhost()), call.statsMs())
+            call.user(), one -> isWanted(request.getVhost(), one.queue().vhost()), call.gathering())
         .thenCompose(
             found -> {
               long leftMs = TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime());
               return clients
-                  .withOldest(firstConsumers(found, request), leftMs)
+                  .withOldest(firstConsumers(found, request), call.gathering().within(leftMs))
                   .thenApply(listed -> toConsumers(listed, found.size()));
             });
   }
@@ -202,7 +202,7 @@ final class ClientServiceImpl implements Methods.Service {
         .find(
             () -> broker.catalog().queue(vhost, request.getQueue()),
             () -> Replies.noQueue(broker.catalog(), call.user(), vhost, request.getQueue()))
-        .thenCompose(queue -> clients.consumersOf(call.user(), queue, call.statsMs()))
+        .thenCompose(queue -> clients.consumersOf(call.user(), queue, call.gathering()))
         .thenApply(found -> toConsumers(firstConsumers(found, request), found.size()));
   }
 

@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.grpc.stub.ServerCalls;
 import io.quorate.admin.grpc.Replies.Call;
-import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.NodeUsage;
 import io.quorate.admin.service.RunningJobs;
 import io.quorate.admin.service.Services;
@@ -53,7 +52,7 @@ record ClusterServiceImpl(Services services) implements Methods.Service {
   private CompletableFuture<GetStatusResponse> getStatus(GetStatusRequest request, Call call) {
     CompletableFuture<Map<Integer, NodeUsage>> usage =
         request.getUsage()
-            ? services.reports().all(NodeReports.USAGE, call.statsMs())
+            ? services.reports().usageByNode(call.statsMs())
             : completedFuture(Map.of());
     return services
         .groups()

@@ -1,6 +1,7 @@
 package io.quorate.admin.grpc;
 
 import io.quorate.admin.grpc.Replies.Call;
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.diagnosis.ClusterAudit;
 import io.quorate.admin.service.diagnosis.ClusterReport;
@@ -26,22 +27,23 @@ record DiagnosisServiceImpl(Services services) implements Methods.Service {
             (request, call) ->
                 new ClusterAudit(services)
                     .find(
-                        request.getText(), request.getSinceMs(), request.getLimit(), waitMs(call)))
+                        request.getText(), request.getSinceMs(), request.getLimit(), patient(call)))
         .addCopying(
             DiagnosisServiceGrpc.getFindMessagesMethod(),
-            (request, call) -> new MessageSearch(services, call.user()).find(queryOf(request)))
+            (request, call) ->
+                new MessageSearch(services, call.user(), call.gathering()).find(queryOf(request)))
         .add(DiagnosisServiceGrpc.getListFlowsMethod(), this::listFlows)
         .add(
             DiagnosisServiceGrpc.getListFindingsMethod(),
-            (request, call) -> new Doctor(services, call.user(), waitMs(call)).examine())
+            (request, call) -> new Doctor(services, call.user(), patient(call)).examine())
         .add(
             DiagnosisServiceGrpc.getGetReportMethod(),
-            (request, call) -> new ClusterReport(services).collect(waitMs(call)));
+            (request, call) -> new ClusterReport(services).collect(patient(call)));
   }
 
   /** A node that hangs must leave time for the reply with the others. */
-  private static long waitMs(Call call) {
-    return call.callMs() / 3 * 2;
+  private static Gathering patient(Call call) {
+    return call.gathering().within(call.callMs() / 3 * 2);
   }
 
   private static MessageSearch.Query queryOf(FindMessagesRequest request) {
@@ -58,7 +60,7 @@ record DiagnosisServiceImpl(Services services) implements Methods.Service {
   }
 
   private CompletableFuture<ListFlowsResponse> listFlows(ListFlowsRequest request, Call call) {
-    Flows flows = new Flows(services, call.user(), call.statsMs());
+    Flows flows = new Flows(services, call.user(), call.gathering());
     return switch (request.getSubjectCase()) {
       case EXCHANGE -> flows.ofExchange(Replies.vhost(request.getVhost()), request.getExchange());
       case CONNECTION -> flows.ofConnection(request.getConnection());

@@ -18,7 +18,7 @@ record MigrationServiceImpl(Services services) implements Methods.Service {
         .add(MigrationServiceGrpc.getStartMigrationMethod(), (request, call) -> start(request))
         .add(
             MigrationServiceGrpc.getGetMigrationMethod(),
-            (request, call) -> new MigrationControl(services).status(call.statsMs()))
+            (request, call) -> new MigrationControl(services).status(call.gathering()))
         .add(
             MigrationServiceGrpc.getEndMigrationMethod(),
             (request, call) ->
@@ -27,7 +27,7 @@ record MigrationServiceImpl(Services services) implements Methods.Service {
                         request.getAbort(),
                         request.getForce(),
                         request.getNow(),
-                        call.statsMs() / 2));
+                        call.gathering().within(call.statsMs() / 2)));
   }
 
   private CompletableFuture<StartMigrationResponse> start(StartMigrationRequest request) {

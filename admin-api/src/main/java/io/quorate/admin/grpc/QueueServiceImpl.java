@@ -297,7 +297,7 @@ final class QueueServiceImpl implements Methods.Service {
   private CompletableFuture<GetQueueResponse> showWithFlows(QueueDefinition queue, Call call) {
     return show(queue, call)
         .thenCombine(
-            new Flows(services, call.user(), call.statsMs()).ofQueue(queue),
+            new Flows(services, call.user(), call.gathering()).ofQueue(queue),
             (shown, uses) -> shown.toBuilder().setUses(uses).build());
   }
 

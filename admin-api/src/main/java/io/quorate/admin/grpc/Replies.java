@@ -8,6 +8,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.BulkyCalls;
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.LoginRefusedException;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Right;
@@ -63,9 +64,14 @@ final class Replies {
    *
    * @param user who calls
    * @param callMs after which the call fails
-   * @param statsMs after which the reply is sent without the missing statistics
+   * @param gathering notes the nodes and shards whose part the reply lacks
    */
-  record Call(UserDefinition user, long callMs, long statsMs) {
+  record Call(UserDefinition user, long callMs, Gathering gathering) {
+
+    /** After this time the reply is sent without the missing statistics. */
+    long statsMs() {
+      return gathering.waitMs();
+    }
 
     /** The caller as a client: a user has its permissions, and the operator all. */
     UserDefinition asClient(String vhost) {
@@ -111,7 +117,7 @@ final class Replies {
                 () ->
                     ended.isDone()
                         ? CompletableFuture.<T>failedFuture(new TimeoutException())
-                        : action.apply(call),
+                        : action.apply(call).thenApply(call.gathering()::mark),
                 inContext);
     CompletableFuture<T> future =
         limited(
@@ -183,7 +189,8 @@ final class Replies {
     return new Call(
         user,
         callMs,
-        Math.max(1, Math.min(settings.millis(AdminSettings.STATS_TIMEOUT), callMs * 3 / 4)));
+        new Gathering(
+            Math.max(1, Math.min(settings.millis(AdminSettings.STATS_TIMEOUT), callMs * 3 / 4))));
   }
 
   /**

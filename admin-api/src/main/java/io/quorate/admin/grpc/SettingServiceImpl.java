@@ -23,7 +23,7 @@ record SettingServiceImpl(Services services) implements Methods.Service {
   }
 
   private ClusterConfiguration nodes(Call call) {
-    return new ClusterConfiguration(services, call.statsMs());
+    return new ClusterConfiguration(services, call.gathering());
   }
 
   private CompletableFuture<ChangeSettingsResponse> set(SetSettingRequest request, Call call) {

@@ -48,7 +48,7 @@ record TrashServiceImpl(Services services) implements Methods.Service {
 
   private CompletableFuture<ListTrashResponse> list(ListTrashRequest request, Call call) {
     return trash(call)
-        .list(request.getVhost(), request.getQueue(), call.statsMs())
+        .list(request.getVhost(), request.getQueue(), call.gathering())
         .thenApply(
             found -> {
               ListTrashResponse.Builder response = ListTrashResponse.newBuilder();

@@ -149,7 +149,7 @@ record BridgeResource(Services services) implements Routes.Resource {
   private CompletableFuture<List<Status>> status(Call call, String kind) {
     return services
         .bridges()
-        .status(call.user())
+        .status(call.user(), call.gathering())
         .thenApply(
             all ->
                 all.stream()

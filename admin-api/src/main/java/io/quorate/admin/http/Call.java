@@ -8,6 +8,7 @@ import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.definitions.JsonSyntax;
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.access.VhostOperations;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param path the named parts of the path, decoded
  * @param query the parameters; of several with one name, the last
  * @param text the body
- * @param statsMs after which the reply is sent without missing statistics
+ * @param gathering notes the nodes and shards whose part the reply lacks
  * @param isAwaited whether the client is still connected, and there is time left for a last step
  *     and the reply
  */
@@ -40,7 +41,7 @@ record Call(
     Map<String, String> query,
     Map<String, String> headers,
     String text,
-    long statsMs,
+    Gathering gathering,
     BooleanSupplier isAwaited) {
 
   /** The parameter with which a caller does without figures. */
@@ -48,6 +49,11 @@ record Call(
 
   /** The default exchange, which has no name, in paths. */
   static final String DEFAULT_EXCHANGE = "amq.default";
+
+  /** After this time the reply is sent without missing statistics. */
+  long statsMs() {
+    return gathering.waitMs();
+  }
 
   String path(String name) {
     return path.getOrDefault(name, "");

@@ -56,7 +56,9 @@ record ClientResource(Services services) implements Routes.Resource {
     routes
         .delete(
             one, Operation.CLOSE_CONNECTIONS, "closes a connection; the header X-Reason goes to it")
-        .done(call -> close(call, 1).thenApply(closed -> first(closed, call.path("connection"))));
+        .done(
+            call ->
+                close(call, 1).thenApply(closed -> first(call, closed, call.path("connection"))));
     routes
         .get(one + "/channels", Operation.LIST_CHANNELS, "channels of a connection")
         .listLater(Channel.class, call -> connection(call).thenCompose(open -> listChannels(call)));
@@ -82,7 +84,7 @@ record ClientResource(Services services) implements Routes.Resource {
     String text = call.query("filter").strip().toLowerCase(Locale.ROOT);
     return services
         .clients()
-        .connections(call.user(), one -> isMeant(call, one) && has(one, text), call.statsMs());
+        .connections(call.user(), one -> isMeant(call, one) && has(one, text), call.gathering());
   }
 
   private static boolean isMeant(Call call, ConnectionView one) {
@@ -99,7 +101,7 @@ record ClientResource(Services services) implements Routes.Resource {
   }
 
   private CompletableFuture<ConnectionView> connection(Call call) {
-    return connections(call).thenApply(found -> first(found, call.path("connection")));
+    return connections(call).thenApply(found -> first(call, found, call.path("connection")));
   }
 
   private CompletableFuture<List<ConnectionView>> close(Call call, int expected) {
@@ -115,7 +117,7 @@ record ClientResource(Services services) implements Routes.Resource {
             call.matches("vhost", one.vhost())
                 && call.matches("connection", one.connectionDetails().name())
                 && call.matches("channel", one.name());
-    return services.clients().channels(call.user(), isMeant, call.statsMs());
+    return services.clients().channels(call.user(), isMeant, call.gathering());
   }
 
   private CompletableFuture<List<Channel>> listChannels(Call call) {
@@ -129,9 +131,9 @@ record ClientResource(Services services) implements Routes.Resource {
         services
             .clients()
             .consumers(
-                call.user(), one -> one.channelDetails().name().equals(name), call.statsMs());
+                call.user(), one -> one.channelDetails().name().equals(name), call.gathering());
     return channels(call)
-        .thenApply(found -> first(found, name))
+        .thenApply(found -> first(call, found, name))
         .thenCompose(
             one ->
                 FlowFields.of(
@@ -152,15 +154,13 @@ record ClientResource(Services services) implements Routes.Resource {
     Clients clients = services.clients();
     return name == null
         ? clients.consumers(
-            call.user(), one -> call.matches("vhost", one.queue().vhost()), call.statsMs())
+            call.user(), one -> call.matches("vhost", one.queue().vhost()), call.gathering())
         : QueueResource.find(call, name)
-            .thenCompose(queue -> clients.consumersOf(call.user(), queue, call.statsMs()));
+            .thenCompose(queue -> clients.consumersOf(call.user(), queue, call.gathering()));
   }
 
-  private static <T> T first(List<T> found, String name) {
-    if (found.isEmpty()) {
-      throw HttpError.notFound("expected an open one, got " + name);
-    }
-    return found.get(0);
+  private static <T> T first(Call call, List<T> found, String name) {
+    return call.gathering()
+        .first(found, () -> HttpError.notFound("expected an open one, got " + name));
   }
 }

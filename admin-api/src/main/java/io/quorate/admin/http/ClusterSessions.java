@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.google.gson.reflect.TypeToken;
 import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.LoginRefusedException;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.NodeReports.Kind;
@@ -86,7 +87,7 @@ record ClusterSessions(Services services, Sessions local) implements Routes.Reso
     long timeoutMs = services.settings().millis(AdminSettings.STATS_TIMEOUT);
     return services
         .reports()
-        .all(END, Map.of(SALT, salt, DIGEST, digest), timeoutMs)
+        .all(END, Map.of(SALT, salt, DIGEST, digest), new Gathering(timeoutMs))
         .thenApply(ended -> withoutCookie(reply));
   }
 

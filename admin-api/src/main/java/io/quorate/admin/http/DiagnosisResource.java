@@ -1,5 +1,6 @@
 package io.quorate.admin.http;
 
+import io.quorate.admin.Incomplete;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.diagnosis.Doctor;
@@ -25,7 +26,9 @@ record DiagnosisResource(Services services) implements Routes.Resource {
           "routing-key", Field.ROUTING_KEY,
           "queue", Field.QUEUE);
 
-  private static final String[] FLOW_FIELDS = {"flows", "has_more", "unroutable", "silent_nodes"};
+  private static final String[] FLOW_FIELDS = {
+    "flows", "has_more", "unroutable", "silent_nodes", Incomplete.FIELD
+  };
 
   @Override
   public void addTo(Routes routes) {
@@ -71,7 +74,7 @@ record DiagnosisResource(Services services) implements Routes.Resource {
         .oneLater(
             FlowMap.class,
             call ->
-                new Cartographer(services, call.user(), call.vhost(), call.statsMs())
+                new Cartographer(services, call.user(), call.vhost(), call.gathering())
                     .draw(call.query().get("queue"), call.query().get("exchange")));
     routes
         .get(
@@ -81,11 +84,11 @@ record DiagnosisResource(Services services) implements Routes.Resource {
         .publishedAs("Examination")
         .oneLater(
             ListFindingsResponse.class,
-            call -> new Doctor(services, call.user(), call.statsMs()).examine());
+            call -> new Doctor(services, call.user(), call.gathering()).examine());
   }
 
   private Flows flows(Call call) {
-    return new Flows(services, call.user(), call.statsMs());
+    return new Flows(services, call.user(), call.gathering());
   }
 
   private CompletableFuture<Stories> find(Call call) {
@@ -97,7 +100,7 @@ record DiagnosisResource(Services services) implements Routes.Resource {
             texts.put(field, text);
           }
         });
-    return new MessageSearch(services, call.user())
+    return new MessageSearch(services, call.user(), call.gathering())
         .find(
             new MessageSearch.Query(
                 texts,

@@ -115,7 +115,7 @@ final class ExchangeResource implements Routes.Resource {
       return CompletableFuture.completedFuture(
           exchanges.stream().map(one -> describe(one, Map.of())).toList());
     }
-    return Traffic.ofExchanges(call.services().reports(), only, call.statsMs())
+    return Traffic.ofExchanges(call.services().reports(), only, call.gathering())
         .thenApplyAsync(
             traffic ->
                 exchanges.stream()

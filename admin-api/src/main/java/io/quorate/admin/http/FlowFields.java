@@ -45,7 +45,7 @@ record FlowFields(Services services, String vhost, List<Flow> flows, boolean isW
       Function<Flows, CompletableFuture<ListFlowsResponse>> ask,
       String... fields) {
     return Stream.of(fields).anyMatch(call::wants)
-        ? ask.apply(new Flows(call.services(), call.user(), call.statsMs()))
+        ? ask.apply(new Flows(call.services(), call.user(), call.gathering()))
             .thenApply(uses -> new FlowFields(call.services(), vhost, uses.getFlowsList(), true))
         : CompletableFuture.completedFuture(
             new FlowFields(call.services(), vhost, List.of(), false));

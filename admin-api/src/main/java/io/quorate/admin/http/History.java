@@ -1,5 +1,6 @@
 package io.quorate.admin.http;
 
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
@@ -79,7 +80,7 @@ final class History {
     long step = second - second % Series.STEP;
     int share = queuesPerShard();
     reports
-        .all(NodeReports.MESSAGES, TIMEOUT_MS)
+        .all(NodeReports.MESSAGES, new Gathering(TIMEOUT_MS))
         .thenAcceptBoth(
             busiest(shard -> shard >= 0 ? share : maxQueues),
             (messages, shards) -> add(step, messages, shards));

@@ -1,10 +1,12 @@
 package io.quorate.admin.http;
 
 import com.google.gson.JsonObject;
+import io.quorate.admin.Incomplete;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.Admission;
 import io.quorate.admin.service.BulkyCalls;
 import io.quorate.admin.service.CallMemory;
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Right;
@@ -167,7 +169,8 @@ public final class HttpApi implements AutoCloseable {
     }
     return cors.allowedMethods(
             Set.of(HttpMethod.GET, HttpMethod.PUT, HttpMethod.POST, HttpMethod.DELETE))
-        .allowedHeaders(Set.of("authorization", "content-type", "x-reason"));
+        .allowedHeaders(Set.of("authorization", "content-type", "x-reason"))
+        .exposedHeader(Incomplete.HEADER);
   }
 
   // ---- a call
@@ -284,7 +287,7 @@ public final class HttpApi implements AutoCloseable {
                 .thenApply(
                     reply -> {
                       rows.holdReply(reply.heldBytes()); // before the next call gets the turn
-                      return reply;
+                      return reply.marked(call.gathering());
                     });
     long longestMs = endpoint.operation().timeoutMs(timeoutMs());
     Runnable endBusy = BusyConnection.begin(context.request().connection());
@@ -343,7 +346,7 @@ public final class HttpApi implements AutoCloseable {
         headers,
         Bodies.text(
             context.remove(BODY), headers.getOrDefault("content-type", ""), isFile(endpoint)),
-        settings.millis(AdminSettings.STATS_TIMEOUT),
+        new Gathering(settings.millis(AdminSettings.STATS_TIMEOUT)),
         () -> !context.response().closed() && System.nanoTime() - lastStepNanos < 0);
   }
 

@@ -70,7 +70,8 @@ record Listing<T>(
       int page,
       int pageSize,
       int pageCount,
-      List<JsonObject> items) {}
+      List<JsonObject> items,
+      @Nullable List<String> incomplete) {}
 
   private record Row(Object view, String vhost, String name) {}
 
@@ -127,8 +128,19 @@ record Listing<T>(
         .thenCompose(describe::apply)
         .thenApply(this::withColumns)
         .thenApply(
-            shown ->
-                Reply.ok(new Page(total, filtered.size(), shown.size(), page, size, pages, shown)));
+            shown -> {
+              List<String> missing = call.gathering().missing();
+              return Reply.ok(
+                  new Page(
+                      total,
+                      filtered.size(),
+                      shown.size(),
+                      page,
+                      size,
+                      pages,
+                      shown,
+                      missing.isEmpty() ? null : missing));
+            });
   }
 
   private int number(String parameter, int missing, int min, int max) {

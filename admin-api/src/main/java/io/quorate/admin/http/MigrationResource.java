@@ -24,7 +24,7 @@ record MigrationResource(MigrationControl control) implements Routes.Resource {
   public void addTo(Routes routes) {
     routes
         .get("/migration", Operation.GET_MIGRATION, "the progress of the move from RabbitMQ")
-        .oneLater(Migration.class, call -> control.status(call.statsMs()));
+        .oneLater(Migration.class, call -> control.status(call.gathering()));
     routes
         .put("/migration", Operation.START_MIGRATION, "starts the move from RabbitMQ, or plans it")
         .body(
@@ -88,6 +88,7 @@ record MigrationResource(MigrationControl control) implements Routes.Resource {
 
   private CompletableFuture<Migration> end(Call call, boolean isAbort) {
     JsonItem body = call.body();
-    return control.end(isAbort, body.flag("force", false), body.flag("now", false), call.statsMs());
+    return control.end(
+        isAbort, body.flag("force", false), body.flag("now", false), call.gathering());
   }
 }

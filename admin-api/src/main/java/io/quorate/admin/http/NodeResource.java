@@ -1,7 +1,6 @@
 package io.quorate.admin.http;
 
 import io.quorate.admin.Json;
-import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.NodeUsage;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
@@ -98,7 +97,7 @@ record NodeResource(Services services) implements Routes.Resource {
   }
 
   private CompletableFuture<Map<Integer, NodeUsage>> reports(Call call) {
-    return services.reports().all(NodeReports.USAGE, call.statsMs());
+    return services.reports().usageByNode(call.statsMs());
   }
 
   private CompletableFuture<List<NodeView>> nodes(Call call) {

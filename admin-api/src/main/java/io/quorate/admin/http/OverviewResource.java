@@ -78,7 +78,7 @@ record OverviewResource(Services services, LocalNode node, History history)
   private CompletableFuture<OverviewView> overview(Call call) {
     CompletableFuture<Map<Integer, NodeUsage>> reports =
         Right.MONITORING.isOf(call.user())
-            ? services.reports().all(NodeReports.USAGE, call.statsMs())
+            ? services.reports().all(NodeReports.USAGE, call.gathering())
             : completedFuture(Map.of());
     return reports.thenCombine(
         totalsOfVisible(call), (nodes, queues) -> describe(call, nodes.values(), queues));

@@ -237,7 +237,7 @@ record QueueResource(Services services, History history, BulkyCalls lists)
       return completedFuture(List.of());
     }
     Supplier<CompletableFuture<List<ConsumerView>>> work =
-        () -> services.clients().consumersOf(call.user(), one.queue(), call.statsMs());
+        () -> services.clients().consumersOf(call.user(), one.queue(), call.gathering());
     if (stats == null || stats.consumers() <= FEW_CONSUMERS) {
       return work.get();
     }

@@ -2,7 +2,10 @@ package io.quorate.admin.http;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.quorate.admin.Incomplete;
 import io.quorate.admin.Json;
+import io.quorate.admin.service.Gathering;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -37,7 +40,15 @@ record Reply(
   }
 
   Reply withHeader(String name, String value) {
-    return new Reply(status, body, parts, heldBytes, Map.of(name, value));
+    Map<String, String> all = new HashMap<>(headers);
+    all.put(name, value);
+    return new Reply(status, body, parts, heldBytes, all);
+  }
+
+  /** Names what is missing in a header, because RabbitMQ's arrays have no place for it. */
+  Reply marked(Gathering gathering) {
+    List<String> missing = gathering.missing();
+    return missing.isEmpty() ? this : withHeader(Incomplete.HEADER, String.join(", ", missing));
   }
 
   /** An object with the fields that the caller wants. */

@@ -148,7 +148,12 @@ final class Routes {
     <T> void oneLater(Class<T> type, Function<Call, CompletableFuture<T>> action) {
       object(
           schemaName == null ? Schema.of(type) : new Schema(schemaName, false, type, shown),
-          call -> action.apply(call).thenApply(Json::fieldsOf).thenApply(this::showing));
+          call ->
+              action
+                  .apply(call)
+                  .thenApply(call.gathering()::mark)
+                  .thenApply(Json::fieldsOf)
+                  .thenApply(this::showing));
     }
 
     private Reply showing(JsonObject result) {

@@ -38,7 +38,7 @@ record SettingResource(Services services) implements Routes.Resource {
   }
 
   private ClusterConfiguration nodes(Call call) {
-    return new ClusterConfiguration(services, call.statsMs());
+    return new ClusterConfiguration(services, call.gathering());
   }
 
   private CompletableFuture<ChangeSettingsResponse> set(Call call) {

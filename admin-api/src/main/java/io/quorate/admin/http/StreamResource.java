@@ -69,7 +69,7 @@ record StreamResource(Services services) implements Routes.Resource {
     }
     routes
         .get(connection, Operation.LIST_CONNECTIONS, "a connection of the stream protocol")
-        .oneLater(ConnectionView.class, call -> connections(call).thenApply(StreamResource::first));
+        .oneLater(ConnectionView.class, this::connection);
     routes.delete(connection, Operation.CLOSE_CONNECTIONS, "closes it").done(this::close);
     for (String path :
         List.of("/stream/consumers", "/stream/consumers/:vhost", connection + "/consumers")) {
@@ -92,7 +92,7 @@ record StreamResource(Services services) implements Routes.Resource {
   // ---- clients
 
   private CompletableFuture<List<ConnectionView>> connections(Call call) {
-    return services.clients().connections(call.user(), one -> isMeant(call, one), call.statsMs());
+    return services.clients().connections(call.user(), one -> isMeant(call, one), call.gathering());
   }
 
   private CompletableFuture<?> close(Call call) {
@@ -100,16 +100,20 @@ record StreamResource(Services services) implements Routes.Resource {
     return services
         .clients()
         .close(call.user(), one -> isMeant(call, one), 1, reason, call.statsMs())
-        .thenApply(StreamResource::first);
+        .thenApply(closed -> first(call, closed));
   }
 
-  private static ConnectionView first(List<ConnectionView> found) {
-    return found.stream().findFirst().orElseThrow(() -> HttpError.notFound("connection_not_found"));
+  private CompletableFuture<ConnectionView> connection(Call call) {
+    return connections(call).thenApply(found -> first(call, found));
+  }
+
+  private static ConnectionView first(Call call, List<ConnectionView> found) {
+    return call.gathering().first(found, () -> HttpError.notFound("connection_not_found"));
   }
 
   private CompletableFuture<List<StreamConsumerView>> consumers(Call call) {
     return requireNamed(call)
-        .thenCompose(found -> new StreamClients(services).consumers(call.user(), call.statsMs()))
+        .thenCompose(found -> new StreamClients(services).consumers(call.user(), call.gathering()))
         .thenApply(
             all ->
                 all.stream()
@@ -119,7 +123,7 @@ record StreamResource(Services services) implements Routes.Resource {
 
   private CompletableFuture<List<StreamPublisherView>> publishers(Call call) {
     return requireNamed(call)
-        .thenCompose(found -> new StreamClients(services).publishers(call.user(), call.statsMs()))
+        .thenCompose(found -> new StreamClients(services).publishers(call.user(), call.gathering()))
         .thenApply(
             all ->
                 all.stream()
@@ -130,7 +134,7 @@ record StreamResource(Services services) implements Routes.Resource {
   /** Fails with 404 without the connection or the stream that the path names. */
   private CompletableFuture<?> requireNamed(Call call) {
     if (call.path().containsKey("connection")) {
-      return connections(call).thenApply(StreamResource::first);
+      return connection(call);
     }
     return call.path().containsKey("queue")
         ? QueueResource.find(call, call.path("queue"))

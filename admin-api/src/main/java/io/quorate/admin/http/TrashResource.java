@@ -36,7 +36,7 @@ record TrashResource(Services services) implements Routes.Resource {
         .query("vhost string", "queue string")
         .oneLater(
             TrashView.class,
-            call -> trash(call).list(call.query("vhost"), call.query("queue"), call.statsMs()));
+            call -> trash(call).list(call.query("vhost"), call.query("queue"), call.gathering()));
     routes
         .get(all + "/:id", Operation.GET_TRASH_ENTRY, "shows an entry of the trash")
         .oneLater(TrashEntryView.class, call -> trash(call).show(call.path("id")));

@@ -63,7 +63,7 @@ record VhostFigures(
               .thenAcceptAsync(found -> add(found, lengths), services.executor());
     }
     return last.thenCombine(
-        Traffic.ofVhosts(services.reports(), call.statsMs()),
+        Traffic.ofVhosts(services.reports(), call.gathering()),
         (done, traffic) -> name -> of(lengths.getOrDefault(name, Lengths.NONE), traffic.of(name)));
   }
 

@@ -69,6 +69,13 @@ public final class AdminLogin {
   /** A call can wait twice for this time, because {@link Admission} repeats its login. */
   private static final long CATCH_UP_MS = 1_000;
 
+  /** It outlasts an election, and ends before a client gives up, which so learns the reason. */
+  private static final long LEASE_MS = 5_000;
+
+  private static final String CUT_OFF =
+      "cannot check the login: this node reaches no majority, and may lack the latest users; use"
+          + " another node, ask for the status, or use the operator key (--key) on its machine";
+
   private static final UserDefinition OPERATOR_USER =
       new UserDefinition(
           "", null, Set.of(UserDefinition.ADMINISTRATOR), Map.of(), Map.of(), UserDefinition.NEW);
@@ -154,6 +161,12 @@ public final class AdminLogin {
   private CompletableFuture<Void> catchUp(Operation operation) {
     return switch (operation.catalogNeed()) {
       case CURRENT -> broker.refreshCatalog();
+      case LEASED ->
+          CurrentCatalog.await(broker)
+              .orTimeout(LEASE_MS, TimeUnit.MILLISECONDS)
+              .exceptionallyCompose(
+                  cutOff -> RefusedException.future(RefusedException.Reason.UNAVAILABLE, CUT_OFF))
+              .thenApply(current -> null);
       case RECENT ->
           CurrentCatalog.await(broker)
               .orTimeout(CATCH_UP_MS, TimeUnit.MILLISECONDS)

@@ -48,14 +48,14 @@ public final class BridgeOperations {
     return bridges.migrations();
   }
 
-  CompletableFuture<List<Bridges.Status>> statusOfAll() {
-    return bridges.status();
+  CompletableFuture<List<Bridges.Status>> statusOfAll(Gathering gathering) {
+    return bridges.status(gathering::missNode);
   }
 
   /** The name of a running shovel that reads a queue and last found no route; else null. */
   public CompletableFuture<@Nullable String> shovelWithoutRoute(QueueDefinition source) {
     return bridges
-        .status()
+        .status(silent -> {})
         .<@Nullable String>thenApply(
             all ->
                 all.stream()
@@ -143,9 +143,8 @@ public final class BridgeOperations {
   // ---- bridges
 
   /** Of shovels and federation's links; a migration has a status of its own. */
-  public CompletableFuture<List<Bridges.Status>> status(UserDefinition user) {
-    return bridges
-        .status()
+  public CompletableFuture<List<Bridges.Status>> status(UserDefinition user, Gathering gathering) {
+    return statusOfAll(gathering)
         .thenApply(
             all ->
                 all.stream()
@@ -175,7 +174,8 @@ public final class BridgeOperations {
     if (component.equals(Bridges.SHOVEL)) {
       return bridges.restart(Bridges.SHOVEL, vhost, name);
     }
-    return status(user)
+    // Each node knows the names of all links.
+    return status(user, new Gathering(0))
         .thenCompose(
             all -> {
               CompletableFuture<?>[] restarts =

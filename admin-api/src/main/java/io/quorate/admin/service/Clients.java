@@ -18,6 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -45,39 +46,39 @@ public final class Clients {
   }
 
   public CompletableFuture<List<ConnectionView>> connections(
-      UserDefinition user, Predicate<ConnectionView> isChosen, long timeoutMs) {
+      UserDefinition user, Predicate<ConnectionView> isChosen, Gathering gathering) {
     return reports.items(
         NodeReports.CONNECTIONS,
         Map.of(),
         isChosen.and(one -> Right.seesClientsOf(user, one.user())),
-        timeoutMs);
+        gathering);
   }
 
   public CompletableFuture<List<ChannelView>> channels(
-      UserDefinition user, Predicate<ChannelView> isChosen, long timeoutMs) {
+      UserDefinition user, Predicate<ChannelView> isChosen, Gathering gathering) {
     return reports.items(
         NodeReports.CHANNELS,
         Map.of(),
         isChosen.and(one -> Right.seesClientsOf(user, one.user())),
-        timeoutMs);
+        gathering);
   }
 
   public CompletableFuture<List<ConsumerView>> consumers(
-      UserDefinition user, Predicate<ConsumerView> isChosen, long timeoutMs) {
-    return listConsumers(user, Map.of(), isChosen, timeoutMs)
-        .thenCompose(found -> askLeaders(found, (queue, own) -> mayWait(queue), timeoutMs));
+      UserDefinition user, Predicate<ConsumerView> isChosen, Gathering gathering) {
+    return listConsumers(user, Map.of(), isChosen, gathering)
+        .thenCompose(found -> askLeaders(found, (queue, own) -> mayWait(queue), gathering));
   }
 
   private CompletableFuture<List<ConsumerView>> listConsumers(
       UserDefinition user,
       Map<String, String> only,
       Predicate<ConsumerView> isChosen,
-      long timeoutMs) {
+      Gathering gathering) {
     return reports.items(
         NodeReports.CONSUMERS,
         only,
         isChosen.and(one -> Right.canSee(user, one.queue().vhost())),
-        timeoutMs);
+        gathering);
   }
 
   /** Whether only the leader of a queue knows which of its consumers is active. */
@@ -87,20 +88,20 @@ public final class Clients {
 
   /** The consumers of a queue, with the age of their oldest message: it says which one is stuck. */
   public CompletableFuture<List<ConsumerView>> consumersOf(
-      UserDefinition user, QueueDefinition queue, long timeoutMs) {
+      UserDefinition user, QueueDefinition queue, Gathering gathering) {
     var name = new ConsumerView.QueueName(queue.name(), queue.vhost());
     return listConsumers(
-            user, Map.of("queue", queue.name()), one -> one.queue().equals(name), timeoutMs)
-        .thenCompose(found -> askLeaders(found, (any, consumers) -> true, timeoutMs));
+            user, Map.of("queue", queue.name()), one -> one.queue().equals(name), gathering)
+        .thenCompose(found -> askLeaders(found, (any, consumers) -> true, gathering));
   }
 
   /** Adds that age to consumers of any queues, if the leaders of these queues reply in time. */
   public CompletableFuture<List<ConsumerView>> withOldest(
-      List<ConsumerView> consumers, long timeoutMs) {
+      List<ConsumerView> consumers, Gathering gathering) {
     return askLeaders(
         consumers,
         (queue, own) -> own.stream().anyMatch(one -> one.messagesUnacknowledged() > 0),
-        timeoutMs);
+        gathering);
   }
 
   /**
@@ -111,8 +112,8 @@ public final class Clients {
   private CompletableFuture<List<ConsumerView>> askLeaders(
       List<ConsumerView> consumers,
       BiPredicate<QueueDefinition, List<ConsumerView>> isAsked,
-      long timeoutMs) {
-    long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+      Gathering gathering) {
+    long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(gathering.waitMs());
     Map<ConsumerView.QueueName, QueueSettings> settings = new HashMap<>();
     Map<Integer, List<QueueDefinition>> byShard = new HashMap<>();
     consumers.stream()
@@ -130,7 +131,9 @@ public final class Clients {
     Map<ConsumerView.QueueName, List<QueueStats.OfConsumer>> replies = new ConcurrentHashMap<>();
     Function<QueueDefinition, CompletableFuture<Boolean>> ask =
         queue ->
-            consumerStats(queue.ref(), TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime()))
+            consumerStats(
+                    queue.ref(),
+                    gathering.within(TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime())))
                 .thenApply(
                     stats ->
                         replies.put(new ConsumerView.QueueName(queue.name(), queue.vhost()), stats)
@@ -147,14 +150,21 @@ public final class Clients {
 
   /** Empty if the leader does not reply in time. */
   private CompletableFuture<List<QueueStats.OfConsumer>> consumerStats(
-      QueueRef queue, long timeoutMs) {
-    return timeoutMs <= 0
-        ? CompletableFuture.completedFuture(List.of())
-        : broker
-            .consumerStats(queue)
-            .copy()
-            .completeOnTimeout(List.of(), timeoutMs, TimeUnit.MILLISECONDS)
-            .exceptionally(failure -> List.of());
+      QueueRef queue, Gathering gathering) {
+    CompletableFuture<List<QueueStats.OfConsumer>> reply =
+        gathering.waitMs() <= 0
+            ? CompletableFuture.failedFuture(new TimeoutException())
+            : broker
+                .consumerStats(queue)
+                .copy()
+                .orTimeout(gathering.waitMs(), TimeUnit.MILLISECONDS);
+    return reply.exceptionally(
+        failure -> {
+          if (!RefusedException.is(failure, Reason.NOT_FOUND)) {
+            gathering.missShard(queue.shard());
+          }
+          return List.of();
+        });
   }
 
   private static List<ConsumerView> merge(
@@ -207,7 +217,7 @@ public final class Clients {
       @Nullable String reason,
       long timeoutMs) {
     return reports
-        .all(NodeReports.CONNECTIONS, timeoutMs)
+        .all(NodeReports.CONNECTIONS, new Gathering(timeoutMs))
         .thenCompose(
             replies -> {
               List<Located> chosen = new ArrayList<>();

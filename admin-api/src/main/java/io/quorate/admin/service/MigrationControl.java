@@ -70,19 +70,20 @@ public record MigrationControl(Services services) {
 
   /** Begins to end the migration, and completes with its status. */
   public CompletableFuture<Migration> end(
-      boolean isAbort, boolean isForced, boolean isNow, long statsMs) {
+      boolean isAbort, boolean isForced, boolean isNow, Gathering gathering) {
     Force force = isNow ? Force.MESSAGES : isForced ? Force.CLIENTS : Force.NONE;
     return state()
         .thenCompose(
             state ->
                 isAbort && force == Force.NONE && !state.phase().isOver()
-                    ? connections(state, statsMs).thenAccept(MigrationControl::requireNone)
+                    ? connections(state, gathering)
+                        .thenAccept(found -> requireNone(found, gathering))
                     : CompletableFuture.<Void>completedFuture(null))
         .thenCompose(checked -> migrations().end(isAbort ? Phase.ABORTING : Phase.FINISHING, force))
-        .thenCompose(begun -> status(statsMs));
+        .thenCompose(begun -> status(gathering));
   }
 
-  private static void requireNone(List<ConnectionView> clients) {
+  private static void requireNone(List<ConnectionView> clients, Gathering gathering) {
     if (!clients.isEmpty()) {
       ConnectionView first = clients.get(0);
       throw new RefusedException(
@@ -91,14 +92,15 @@ public record MigrationControl(Services services) {
                   + " at RabbitMQ, or add --force")
               .formatted(clients.size(), first.user(), first.peerHost(), first.peerPort()));
     }
+    gathering.requireAll("Quorate may still have clients there, which --force would ignore");
   }
 
   /** Fails with NOT_FOUND if the cluster has never had a migration. */
-  public CompletableFuture<Migration> status(long statsMs) {
-    return state().thenCompose(state -> status(state, statsMs));
+  public CompletableFuture<Migration> status(Gathering gathering) {
+    return state().thenCompose(state -> status(state, gathering));
   }
 
-  private CompletableFuture<Migration> status(Migrations.State state, long statsMs) {
+  private CompletableFuture<Migration> status(Migrations.State state, Gathering gathering) {
     if (state.phase().isOver()) {
       return completedFuture(MigrationProgress.of(state, List.of(), List.of(), List.of(), 0));
     }
@@ -108,10 +110,10 @@ public record MigrationControl(Services services) {
                 queue ->
                     queue.has(QueueRole.Rule.IS_MIGRATED) && state.vhosts().contains(queue.vhost()))
             .toList();
-    var reports = services.reports().all(REPORT, statsMs).thenApply(MigrationControl::decode);
-    var bridges = services.bridges().statusOfAll();
-    var figures = services.stats().of(queues, statsMs);
-    var clients = connections(state, statsMs);
+    var reports = services.reports().all(REPORT, gathering).thenApply(MigrationControl::decode);
+    var bridges = services.bridges().statusOfAll(gathering);
+    var figures = services.stats().of(queues, gathering.waitMs());
+    var clients = connections(state, gathering);
     return CompletableFuture.allOf(reports, bridges, figures, clients)
         .thenApplyAsync(
             all ->
@@ -132,14 +134,14 @@ public record MigrationControl(Services services) {
   }
 
   private CompletableFuture<List<ConnectionView>> connections(
-      Migrations.State state, long statsMs) {
+      Migrations.State state, Gathering gathering) {
     return services
         .reports()
         .items(
             NodeReports.CONNECTIONS,
             Map.of(),
             connection -> state.vhosts().contains(connection.vhost()),
-            statsMs);
+            gathering);
   }
 
   /** The reply of this node to {@link #REPORT}. */

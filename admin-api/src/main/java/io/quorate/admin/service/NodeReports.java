@@ -115,29 +115,37 @@ public final class NodeReports {
         .exceptionally(failure -> Optional.empty());
   }
 
-  /** The replies of all nodes that reply in time, by node. */
-  public <T> CompletableFuture<Map<Integer, T>> all(Kind<T> kind, long timeoutMs) {
-    return all(kind, Map.of(), timeoutMs);
+  /** The replies of all nodes that reply in time, by node. The gathering notes the others. */
+  public <T> CompletableFuture<Map<Integer, T>> all(Kind<T> kind, Gathering gathering) {
+    return all(kind, Map.of(), gathering);
   }
 
   public <T> CompletableFuture<Map<Integer, T>> all(
-      Kind<T> kind, Map<String, String> details, long timeoutMs) {
+      Kind<T> kind, Map<String, String> details, Gathering gathering) {
     return ofEach(
-        status.nodes().stream().map(ClusterStatus.Node::id).toList(), kind, details, timeoutMs);
+        status.nodes().stream().map(ClusterStatus.Node::id).toList(), kind, details, gathering);
   }
 
   /** As {@link #all}, of some nodes. */
   public <T> CompletableFuture<Map<Integer, T>> ofEach(
-      List<Integer> nodes, Kind<T> kind, Map<String, String> details, long timeoutMs) {
+      List<Integer> nodes, Kind<T> kind, Map<String, String> details, Gathering gathering) {
     Map<Integer, T> found = new ConcurrentSkipListMap<>();
     List<CompletableFuture<?>> replies = new ArrayList<>();
     for (int node : nodes) {
       replies.add(
-          of(node, kind, details, timeoutMs)
-              .thenAccept(reply -> reply.ifPresent(one -> found.put(node, one))));
+          of(node, kind, details, gathering.waitMs())
+              .thenAccept(
+                  reply ->
+                      reply.ifPresentOrElse(
+                          one -> found.put(node, one), () -> gathering.missNode(node))));
     }
     return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
         .thenApply(done -> found);
+  }
+
+  /** The figures of each node, for a reply that has a row for a silent node too. */
+  public CompletableFuture<Map<Integer, NodeUsage>> usageByNode(long timeoutMs) {
+    return all(USAGE, new Gathering(timeoutMs));
   }
 
   /** The nodes whose replies are missing. */
@@ -150,8 +158,8 @@ public final class NodeReports {
 
   /** The chosen items of all nodes that reply in time. */
   <T> CompletableFuture<List<T>> items(
-      Kind<List<T>> kind, Map<String, String> details, Predicate<T> isChosen, long timeoutMs) {
-    return all(kind, details, timeoutMs)
+      Kind<List<T>> kind, Map<String, String> details, Predicate<T> isChosen, Gathering gathering) {
+    return all(kind, details, gathering)
         .thenApply(all -> all.values().stream().flatMap(List::stream).filter(isChosen).toList());
   }
 

@@ -11,6 +11,7 @@ import static io.quorate.admin.service.Operation.Kind.EXPORT;
 import static io.quorate.admin.service.Operation.Kind.PROBE;
 import static io.quorate.admin.service.Operation.Kind.READ;
 import static io.quorate.admin.service.Operation.Kind.SESSION;
+import static io.quorate.admin.service.Operation.Kind.STATUS;
 import static io.quorate.admin.service.Right.ADMINISTRATOR;
 import static io.quorate.admin.service.Right.MANAGEMENT;
 import static io.quorate.admin.service.Right.MONITORING;
@@ -37,9 +38,9 @@ public enum Operation {
   DESCRIBE_SERVICE(OPEN, PROBE),
   CHECK_READINESS(OPEN, PROBE),
   CHECK_HEALTH(MANAGEMENT, PROBE),
-  GET_OVERVIEW(MANAGEMENT, DIAGNOSIS),
-  GET_STATUS(MONITORING, DIAGNOSIS),
-  LIST_SHARDS(MONITORING, DIAGNOSIS),
+  GET_OVERVIEW(MANAGEMENT, STATUS),
+  GET_STATUS(MONITORING, STATUS),
+  LIST_SHARDS(MONITORING, STATUS),
   LIST_JOBS(MONITORING, DIAGNOSIS),
   SET_NODE_STATE(ADMINISTRATOR, CHANGE),
   TRANSFER_LEADER(ADMINISTRATOR, CHANGE),
@@ -129,7 +130,7 @@ public enum Operation {
   END_MIGRATION(ADMINISTRATOR, CHANGE),
 
   // Users and virtual hosts.
-  GET_CURRENT_USER(MANAGEMENT, DIAGNOSIS),
+  GET_CURRENT_USER(MANAGEMENT, STATUS),
   LIST_USERS(ADMINISTRATOR, READ),
   HASH_PASSWORD(ADMINISTRATOR, READ),
   PUT_USER(
@@ -149,7 +150,9 @@ public enum Operation {
   CHANGE_SESSION(MANAGEMENT, SESSION),
   SIGN_ON(OPEN, Kind.SIGN_ON, SMALL, "state", "code", "error");
 
-  /** What an operation does. Only those that serve a diagnosis work without a current catalog. */
+  /**
+   * What an operation does. Of those that need a user, only the status works without a majority.
+   */
   public enum Kind {
     /** It changes something. */
     CHANGE(CatalogNeed.CURRENT),
@@ -157,8 +160,10 @@ public enum Operation {
     EXPORT(CatalogNeed.CURRENT),
     /** It can show messages, users or secrets. */
     READ(CatalogNeed.CURRENT),
-    /** It shows figures and names, which an operator needs most when there is no majority. */
-    DIAGNOSIS(CatalogNeed.RECENT),
+    /** It shows names and their figures. Programs ask for them every few seconds. */
+    DIAGNOSIS(CatalogNeed.LEASED),
+    /** It shows the nodes, shards and sums, which users need most when there is no majority. */
+    STATUS(CatalogNeed.RECENT),
     /** It begins or ends a session of the console, which keeps credentials and gives no right. */
     SESSION(CatalogNeed.RECENT),
     /** It is a step of a login, which no user makes yet. */
@@ -177,6 +182,8 @@ public enum Operation {
   enum CatalogNeed {
     /** The login waits for a leader of the catalog. */
     CURRENT,
+    /** The login asks no leader while this node's lease on the catalog holds, and fails without. */
+    LEASED,
     /** The login waits briefly, and then uses the users that this node knows. */
     RECENT,
     /** The login does not wait. */
@@ -278,7 +285,7 @@ public enum Operation {
           case CHANGE -> this != RESTORE_MESSAGES || failure != null;
           case EXPORT, SESSION -> true;
           case SIGN_ON -> failure != null;
-          case READ, DIAGNOSIS, PROBE -> false;
+          case READ, DIAGNOSIS, STATUS, PROBE -> false;
         };
     if (isAudited) {
       String details = request.get();

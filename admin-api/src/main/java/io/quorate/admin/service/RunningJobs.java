@@ -89,7 +89,7 @@ public record RunningJobs(Services services) {
             .toList();
     return services
         .reports()
-        .ofEach(others, CONSUMED, details, timeoutMs)
+        .ofEach(others, CONSUMED, details, new Gathering(timeoutMs))
         .thenApply(
             consumed -> {
               others.forEach(other -> consumed.getOrDefault(other, asked).forEach(alone::remove));

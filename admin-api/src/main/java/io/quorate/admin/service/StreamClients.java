@@ -71,30 +71,30 @@ public record StreamClients(Services services) {
   }
 
   public CompletableFuture<List<StreamPublisherView>> publishers(
-      UserDefinition user, long timeoutMs) {
+      UserDefinition user, Gathering gathering) {
     return services
         .reports()
         .items(
             NodeReports.STREAM_PUBLISHERS,
             Map.of(),
             one -> Right.canSee(user, one.queue().vhost()),
-            timeoutMs);
+            gathering);
   }
 
   public CompletableFuture<List<StreamConsumerView>> consumers(
-      UserDefinition user, long timeoutMs) {
+      UserDefinition user, Gathering gathering) {
     return services
         .reports()
         .items(
             NodeReports.STREAM_CONSUMERS,
             Map.of(),
             one -> Right.canSee(user, one.queue().vhost()),
-            timeoutMs)
-        .thenCompose(found -> withLags(found, timeoutMs));
+            gathering)
+        .thenCompose(found -> withLags(found, gathering));
   }
 
   private CompletableFuture<List<StreamConsumerView>> withLags(
-      List<StreamConsumerView> consumers, long timeoutMs) {
+      List<StreamConsumerView> consumers, Gathering gathering) {
     List<QueueDefinition> streams =
         consumers.stream()
             .map(StreamConsumerView::queue)
@@ -104,12 +104,15 @@ public record StreamClients(Services services) {
             .toList();
     return services
         .stats()
-        .of(streams, timeoutMs)
+        .of(streams, gathering.waitMs())
         .thenApply(
             figures -> {
               Map<QueueName, @Nullable StreamStats> byName = new HashMap<>();
               for (QueueStatsCollector.Figures one : figures) {
                 byName.put(new QueueName(one.queue().name(), one.queue().vhost()), one.stream());
+                if (one.stats() == null) {
+                  gathering.missShard(one.queue().ref().shard());
+                }
               }
               return consumers.stream().map(one -> one.withLag(byName.get(one.queue()))).toList();
             });

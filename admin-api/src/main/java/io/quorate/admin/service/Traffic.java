@@ -48,9 +48,9 @@ public final class Traffic {
   }
 
   /** Of the nodes that reply in time. */
-  public static CompletableFuture<Traffic> ofVhosts(NodeReports reports, long timeoutMs) {
+  public static CompletableFuture<Traffic> ofVhosts(NodeReports reports, Gathering gathering) {
     return reports
-        .items(NodeReports.VHOST_TRAFFIC, Map.of(), any -> true, timeoutMs)
+        .items(NodeReports.VHOST_TRAFFIC, Map.of(), any -> true, gathering)
         .thenApply(Traffic::new);
   }
 
@@ -60,9 +60,9 @@ public final class Traffic {
    * @param only can name a {@code vhost} and an {@code exchange}
    */
   public static CompletableFuture<Traffic> ofExchanges(
-      NodeReports reports, Map<String, String> only, long timeoutMs) {
+      NodeReports reports, Map<String, String> only, Gathering gathering) {
     return reports
-        .items(NodeReports.EXCHANGE_TRAFFIC, only, any -> true, timeoutMs)
+        .items(NodeReports.EXCHANGE_TRAFFIC, only, any -> true, gathering)
         .thenApply(Traffic::new);
   }
 

@@ -6,6 +6,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import io.quorate.admin.Json;
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.Rate;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import java.util.ArrayList;
@@ -45,7 +46,8 @@ class ListingTest {
     UserDefinition user = new UserDefinition("u", null, Set.of(), Map.of(), Map.of(), 1);
     Map<String, String> query =
         Map.of("page", "2", "page_size", "3", "sort", "size", "sort_reverse", "true");
-    Call call = new Call(null, user, "", Map.of(), query, Map.of(), "", 1_000, () -> true);
+    Call call =
+        new Call(null, user, "", Map.of(), query, Map.of(), "", new Gathering(1_000), () -> true);
     List<Integer> described = new ArrayList<>();
     Reply reply =
         new Listing<>(
@@ -96,7 +98,9 @@ class ListingTest {
             .mapToObj(i -> new Detailed(new Named("n" + (19_999 - i), "v" + i % 2), details))
             .toList();
     UserDefinition user = new UserDefinition("u", null, Set.of(), Map.of(), Map.of(), 1);
-    Call call = new Call(null, user, "", Map.of(), Map.of(), Map.of(), "", 1_000, () -> true);
+    Call call =
+        new Call(
+            null, user, "", Map.of(), Map.of(), Map.of(), "", new Gathering(1_000), () -> true);
 
     Reply reply = Listing.of(call, views).join();
     List<JsonObject> part = Objects.requireNonNull(reply.parts()).get().join();

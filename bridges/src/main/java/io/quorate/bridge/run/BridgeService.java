@@ -31,8 +31,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -266,7 +269,8 @@ public final class BridgeService implements Bridges, AutoCloseable {
     return askOthers(PREFIX, ASK_MS, () -> Reports.encode(key))
         .thenCombine(
             restartHere(key),
-            (replies, isPlanned) -> isPlanned || replies.stream().anyMatch(one -> !one.isEmpty()))
+            (replies, isPlanned) ->
+                isPlanned || replies.values().stream().anyMatch(one -> !one.isEmpty()))
         .thenAccept(
             isPlanned -> {
               if (!isPlanned) {
@@ -318,7 +322,7 @@ public final class BridgeService implements Bridges, AutoCloseable {
   }
 
   @Override
-  public CompletableFuture<List<Status>> status() {
+  public CompletableFuture<List<Status>> status(IntConsumer onSilent) {
     Runner started = runner;
     if (started == null && catalog.parameters().isEmpty()) {
       return completedFuture(List.of());
@@ -329,11 +333,18 @@ public final class BridgeService implements Bridges, AutoCloseable {
             (replies, own) -> {
               Map<Status, Status> all = new TreeMap<>(ORDER);
               own.forEach(one -> all.put(one, one));
-              for (ByteString reply : replies) {
+              for (ByteString reply : replies.values()) {
                 Reports.decodeStatus(reply)
                     .forEach(one -> all.merge(one, one, BridgeService::later));
               }
-              return all.values().stream().filter(BridgeService::isListed).toList();
+              List<Status> listed = all.values().stream().filter(BridgeService::isListed).toList();
+              if (listed.stream().anyMatch(one -> one.node() == 0)) {
+                others()
+                    .map(ClusterStatus.Node::id)
+                    .filter(node -> !replies.containsKey(node))
+                    .forEach(onSilent::accept);
+              }
+              return listed;
             });
   }
 
@@ -347,22 +358,28 @@ public final class BridgeService implements Bridges, AutoCloseable {
     return !status.kind().equals(Transits.KIND);
   }
 
-  /** Without the nodes that do not reply in time. */
-  private CompletableFuture<List<ByteString>> askOthers(
+  private Stream<ClusterStatus.Node> others() {
+    return cluster.nodes().stream().filter(node -> node.id() != cluster.nodeId());
+  }
+
+  /** By node, without those that do not reply in time. */
+  private CompletableFuture<Map<Integer, ByteString>> askOthers(
       ByteString prefix, long timeoutMs, Supplier<ByteString> request) {
-    List<CompletableFuture<ByteString>> replies =
-        cluster.nodes().stream()
-            .filter(node -> node.reachable() && node.id() != cluster.nodeId())
+    Map<Integer, ByteString> found = new ConcurrentSkipListMap<>();
+    List<CompletableFuture<Void>> replies =
+        others()
+            .filter(ClusterStatus.Node::reachable)
             .map(
                 node ->
                     cluster
                         .ask(node.id(), prefix.concat(request.get()))
-                        .exceptionally(failure -> ByteString.EMPTY)
-                        .completeOnTimeout(ByteString.EMPTY, timeoutMs, TimeUnit.MILLISECONDS))
+                        .thenAccept(reply -> found.put(node.id(), reply))
+                        .exceptionally(failure -> null)
+                        .completeOnTimeout(null, timeoutMs, TimeUnit.MILLISECONDS))
             .toList();
     // Not on the thread of a link: the replies of 10,000 bridges take a while to read.
     return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
-        .thenApplyAsync(done -> replies.stream().map(CompletableFuture::join).toList());
+        .thenApplyAsync(done -> new TreeMap<>(found));
   }
 
   /** An empty request asks for the status; any other names a bridge to restart. */

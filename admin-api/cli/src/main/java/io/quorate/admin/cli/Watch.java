@@ -58,7 +58,7 @@ final class Watch implements IExecutionStrategy {
       pause = DEFAULT;
     }
     if (pause == null || last.isUsageHelpRequested() || last.isVersionHelpRequested()) {
-      return new RunLast().execute(parsed);
+      return runOnce(parsed);
     }
     if (!WATCHED.contains(name)) {
       throw new ParameterException(
@@ -66,6 +66,17 @@ final class Watch implements IExecutionStrategy {
           "invalid --watch: expected a command that lists or shows something, got '" + name + "'");
     }
     return watch(parsed, pause);
+  }
+
+  private int runOnce(ParseResult parsed) {
+    int code;
+    boolean hasGaps;
+    try {
+      code = new RunLast().execute(parsed);
+    } finally {
+      hasGaps = root.reportGaps();
+    }
+    return hasGaps && code == ExitCodes.OK ? ExitCodes.INCOMPLETE : code;
   }
 
   private int watch(ParseResult parsed, Duration pause) {
@@ -90,9 +101,9 @@ final class Watch implements IExecutionStrategy {
   }
 
   /** Returns why a node refused it, or that none replied. */
-  private static @Nullable String run(ParseResult parsed) {
+  private @Nullable String run(ParseResult parsed) {
     try {
-      new RunLast().execute(parsed);
+      runOnce(parsed);
       return null;
     } catch (ExecutionException e) {
       if (e.getCause() instanceof AdminException failure) {

@@ -2,6 +2,7 @@ package io.quorate.admin.service.diagnosis;
 
 import com.google.gson.reflect.TypeToken;
 import io.quorate.admin.Protos;
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.ListAuditResponse;
@@ -34,7 +35,7 @@ public record ClusterAudit(Services services) {
 
   /** Finds the latest lines that have a text in any field, in upper or lower case. */
   public CompletableFuture<ListAuditResponse> find(
-      String text, long sinceMs, int limit, long waitMs) {
+      String text, long sinceMs, int limit, Gathering gathering) {
     if (limit < 1 || limit > MAX_LINES) {
       throw new RefusedException(
           RefusedException.Reason.COMMAND_INVALID,
@@ -44,7 +45,7 @@ public record ClusterAudit(Services services) {
         Map.of("text", text, "since", Long.toString(sinceMs), "limit", Integer.toString(limit + 1));
     return services
         .reports()
-        .all(AUDIT, query, waitMs)
+        .all(AUDIT, query, gathering)
         .thenApply(
             replies -> {
               List<AuditLine> all =

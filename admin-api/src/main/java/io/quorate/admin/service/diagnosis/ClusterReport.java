@@ -2,6 +2,7 @@ package io.quorate.admin.service.diagnosis;
 
 import com.google.gson.reflect.TypeToken;
 import com.google.protobuf.ByteString;
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.Secrets;
 import io.quorate.admin.service.Services;
@@ -40,10 +41,10 @@ public record ClusterReport(Services services) {
                         services.executor()));
   }
 
-  public CompletableFuture<GetReportResponse> collect(long waitMs) {
+  public CompletableFuture<GetReportResponse> collect(Gathering gathering) {
     return services
         .reports()
-        .all(FILES, waitMs)
+        .all(FILES, gathering)
         .thenApplyAsync(
             nodes ->
                 GetReportResponse.newBuilder()

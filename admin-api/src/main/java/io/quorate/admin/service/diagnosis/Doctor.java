@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.google.gson.reflect.TypeToken;
 import io.quorate.admin.service.ChannelView;
 import io.quorate.admin.service.ConsumerView;
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.settings.ClusterConfiguration;
@@ -23,9 +24,9 @@ import java.util.function.BooleanSupplier;
 /**
  * Collects what {@link Checklist} needs to know of a running cluster.
  *
- * @param waitMs for the replies of the nodes
+ * @param gathering for the replies of the nodes
  */
-public record Doctor(Services services, UserDefinition user, long waitMs) {
+public record Doctor(Services services, UserDefinition user, Gathering gathering) {
 
   private static final NodeReports.Kind<Boolean> SCRAPED =
       new NodeReports.Kind<>("scraped", TypeToken.get(Boolean.class));
@@ -40,16 +41,16 @@ public record Doctor(Services services, UserDefinition user, long waitMs) {
 
   public CompletableFuture<ListFindingsResponse> examine() {
     CompletableFuture<GetStatusResponse> status =
-        services.groups().all(waitMs).thenApply(services.summary()::of);
+        services.groups().all(gathering.waitMs()).thenApply(services.summary()::of);
     CompletableFuture<ListSettingsResponse> settings =
-        new ClusterConfiguration(services, waitMs).list();
-    CompletableFuture<Map<Integer, Boolean>> scraped = services.reports().all(SCRAPED, waitMs);
+        new ClusterConfiguration(services, gathering).list();
+    CompletableFuture<Map<Integer, Boolean>> scraped = services.reports().all(SCRAPED, gathering);
     CompletableFuture<List<ChannelView>> unconfirmed =
-        services.clients().channels(user, Doctor::publishesWithoutConfirms, waitMs);
+        services.clients().channels(user, Doctor::publishesWithoutConfirms, gathering);
     CompletableFuture<List<ConsumerView>> autoAcking =
-        services.clients().consumers(user, consumer -> !consumer.ackRequired(), waitMs);
+        services.clients().consumers(user, consumer -> !consumer.ackRequired(), gathering);
     CompletableFuture<List<ConsumerView>> withUnusedTimeout =
-        services.clients().consumers(user, this::hasUnusedTimeout, waitMs);
+        services.clients().consumers(user, this::hasUnusedTimeout, gathering);
     CompletableFuture<Boolean> hasBackup = hasRecentBackup();
     return CompletableFuture.allOf(
             status, settings, scraped, unconfirmed, autoAcking, withUnusedTimeout, hasBackup)
@@ -92,7 +93,7 @@ public record Doctor(Services services, UserDefinition user, long waitMs) {
   private CompletableFuture<Boolean> hasRecentBackup() {
     long sinceMs = System.currentTimeMillis() - BACKUP_AGE.toMillis();
     return new ClusterAudit(services)
-        .find("Backup", sinceMs, AUDIT_LINES, waitMs)
+        .find("Backup", sinceMs, AUDIT_LINES, gathering)
         .thenApply(
             found ->
                 found.getLinesList().stream()

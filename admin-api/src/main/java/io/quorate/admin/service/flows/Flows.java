@@ -2,6 +2,7 @@ package io.quorate.admin.service.flows;
 
 import com.google.gson.reflect.TypeToken;
 import io.quorate.admin.Protos;
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
@@ -28,9 +29,9 @@ import org.jspecify.annotations.Nullable;
  * Who uses a queue or an exchange, and what a connection uses, as one user sees it. The clients of
  * other users are one sum for those who may not see their connections.
  *
- * @param waitMs for the replies of the nodes
+ * @param gathering for the replies of the nodes
  */
-public record Flows(Services services, UserDefinition user, long waitMs) {
+public record Flows(Services services, UserDefinition user, Gathering gathering) {
 
   /**
    * The flows as the nodes have told them, the busiest first. They name the clients of all users.
@@ -98,7 +99,7 @@ public record Flows(Services services, UserDefinition user, long waitMs) {
   private CompletableFuture<Found> collect(Map<String, String> only) {
     return services
         .reports()
-        .all(FLOWS, only, waitMs)
+        .all(FLOWS, only, gathering)
         .thenApply(
             replies ->
                 new Found(
@@ -122,7 +123,7 @@ public record Flows(Services services, UserDefinition user, long waitMs) {
   }
 
   private CompletableFuture<ListFlowsResponse> ask(Map<String, String> only) {
-    return services.reports().all(FLOWS, only, waitMs).thenApply(this::join);
+    return services.reports().all(FLOWS, only, gathering).thenApply(this::join);
   }
 
   private ListFlowsResponse join(Map<Integer, LocalFlows> replies) {

@@ -2,6 +2,7 @@ package io.quorate.admin.service.impact;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.trash.TrashOperations;
 import io.quorate.admin.service.trash.TrashOperations.TrashEntryView;
 import io.quorate.admin.v1.ChangeImpact;
@@ -63,7 +64,7 @@ final class NewEntries {
 
   private CompletableFuture<List<TrashEntryView>> list() {
     return new TrashOperations(impacts.services(), impacts.user())
-        .list("", "", impacts.replyMs())
+        .list("", "", new Gathering(impacts.replyMs()))
         .thenApply(TrashOperations.TrashView::entries);
   }
 

@@ -1,5 +1,6 @@
 package io.quorate.admin.service.map;
 
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.QueueStatsCollector.Figures;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
@@ -34,19 +35,19 @@ public final class Cartographer {
   private final Services services;
   private final UserDefinition user;
   private final String vhost;
-  private final long waitMs;
+  private final Gathering gathering;
   private final Map<Place, Figures> figures = new HashMap<>();
   private final Map<Way, Double> bindingRates = new HashMap<>();
 
   /**
-   * @param waitMs for each of the two rounds of questions to the nodes
+   * @param gathering for each of the two rounds of questions to the nodes
    */
-  public Cartographer(Services services, UserDefinition user, String vhost, long waitMs) {
+  public Cartographer(Services services, UserDefinition user, String vhost, Gathering gathering) {
     Right.requireVisible(user, vhost);
     this.services = services;
     this.user = user;
     this.vhost = vhost;
-    this.waitMs = waitMs;
+    this.gathering = gathering;
   }
 
   /** Draws the surroundings of a queue or an exchange, or the virtual host if both are null. */
@@ -56,8 +57,8 @@ public final class Cartographer {
     }
     Place centre =
         queue != null ? Place.queue(queue) : exchange != null ? Place.exchange(exchange) : null;
-    CompletableFuture<List<Bridges.Status>> bridges = services.bridges().status(user);
-    Flows flows = new Flows(services, user, waitMs);
+    CompletableFuture<List<Bridges.Status>> bridges = services.bridges().status(user, gathering);
+    Flows flows = new Flows(services, user, gathering);
     return flows
         .busiestOf(vhost)
         .thenCombineAsync(
@@ -124,7 +125,7 @@ public final class Cartographer {
             .toList();
     return services
         .stats()
-        .of(queues, waitMs)
+        .of(queues, gathering.waitMs())
         .thenCombineAsync(
             flows.through(vhost, queues),
             (stats, used) -> {

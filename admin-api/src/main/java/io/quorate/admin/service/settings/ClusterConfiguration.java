@@ -3,6 +3,7 @@ package io.quorate.admin.service.settings;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.gson.reflect.TypeToken;
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.Secrets;
 import io.quorate.admin.service.Services;
@@ -23,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * Shows and changes the settings of all nodes. Each node decides for itself, so this needs no
  * leader.
  *
- * @param waitMs for the replies of the nodes
+ * @param gathering for the replies of the nodes
  */
-public record ClusterConfiguration(Services services, long waitMs) {
+public record ClusterConfiguration(Services services, Gathering gathering) {
 
   private record Outcome(boolean isDone, String text) {}
 
@@ -72,7 +73,7 @@ public record ClusterConfiguration(Services services, long waitMs) {
 
   /** The settings, in the order of the reference. */
   public CompletableFuture<ListSettingsResponse> list() {
-    return services.reports().all(LIST, waitMs).thenApply(this::join);
+    return services.reports().all(LIST, gathering).thenApply(this::join);
   }
 
   private ListSettingsResponse join(Map<Integer, List<LocalSettings.Value>> nodes) {
@@ -149,9 +150,10 @@ public record ClusterConfiguration(Services services, long waitMs) {
     if (nodes.isEmpty()) {
       throw new RefusedException(RefusedException.Reason.NOT_FOUND, "no node " + only);
     }
+    // The response has the outcome of each node.
     return services
         .reports()
-        .ofEach(nodes, kind, details, waitMs)
+        .ofEach(nodes, kind, details, new Gathering(gathering.waitMs()))
         .thenApply(
             replies -> {
               ChangeSettingsResponse.Builder response = ChangeSettingsResponse.newBuilder();

@@ -2,6 +2,7 @@ package io.quorate.admin.service.stories;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.stories.Story.Stories;
@@ -58,10 +59,10 @@ public final class MessageSearch {
   /** In a search by a queue, the records of that queue. They must be a part of their stories. */
   private final Set<MessageRecord> arrivals = new HashSet<>();
 
-  public MessageSearch(Services services, UserDefinition user) {
+  public MessageSearch(Services services, UserDefinition user, Gathering gathering) {
     this.services = services;
     this.user = user;
-    this.nodes = new NodeSearches(services);
+    this.nodes = new NodeSearches(services, gathering);
   }
 
   /** Lets all nodes search the records of this one. */

@@ -2,6 +2,7 @@ package io.quorate.admin.service.stories;
 
 import com.google.gson.reflect.TypeToken;
 import io.quorate.admin.Json;
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
@@ -36,6 +37,7 @@ final class NodeSearches {
   private static final long WAIT_MS = 6_000;
 
   private final Services services;
+  private final Gathering gathering;
   private final Map<MessageRecord, Integer> nodes = new HashMap<>();
   private final Map<Integer, Long> sinceMs = new TreeMap<>();
   private final Map<Integer, Set<Coverage.Gap>> gaps = new TreeMap<>();
@@ -43,8 +45,9 @@ final class NodeSearches {
   /** They are not asked again, because each further search would wait for them too. */
   private final Set<Integer> silent = new TreeSet<>();
 
-  NodeSearches(Services services) {
+  NodeSearches(Services services, Gathering gathering) {
     this.services = services;
+    this.gathering = gathering.within(WAIT_MS);
   }
 
   static void offer(Services services) {
@@ -72,7 +75,7 @@ final class NodeSearches {
             .toList();
     return services
         .reports()
-        .ofEach(asked, RECORDS, query, WAIT_MS)
+        .ofEach(asked, RECORDS, query, gathering)
         .thenApplyAsync(replies -> add(asked, replies), services.executor());
   }
 

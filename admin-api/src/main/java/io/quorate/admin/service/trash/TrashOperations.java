@@ -3,6 +3,7 @@ package io.quorate.admin.service.trash;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.quorate.admin.Json;
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
@@ -187,14 +188,19 @@ public record TrashOperations(Services services, UserDefinition user) {
   }
 
   /** An empty name stands for any. */
-  public CompletableFuture<TrashView> list(String vhost, String queue, long waitMs) {
+  public CompletableFuture<TrashView> list(String vhost, String queue, Gathering gathering) {
     String ofVhost = vhost.isEmpty() ? null : vhost;
     String ofName = queue.isEmpty() ? null : queue;
     // They are read first, so that the shards' answers have the messages of each deleted queue.
     List<DefinitionEntry> deleted = trash().definitions().list(ofVhost, ofName);
     return trash()
-        .list(ofVhost, ofName, waitMs)
-        .thenApplyAsync(all -> merge(all, deleted), services.executor());
+        .list(ofVhost, ofName, gathering.waitMs())
+        .thenApplyAsync(
+            all -> {
+              all.silentShards().forEach(gathering::missShard);
+              return merge(all, deleted);
+            },
+            services.executor());
   }
 
   private TrashView merge(Trash.Contents all, List<DefinitionEntry> deleted) {

@@ -53,6 +53,7 @@ public final class AdminClient implements AutoCloseable {
   private final Credentials credentials;
   private final Function<Endpoint, @Nullable SslContext> tls;
   private final Duration timeout;
+  private final Gaps gaps;
 
   /** The node that served the last call, or the first one before any call. */
   private Endpoint preferred;
@@ -64,12 +65,15 @@ public final class AdminClient implements AutoCloseable {
    * @param credentials of all calls
    * @param tls gives null without encryption
    * @param timeout for each call, for all endpoints together
+   * @param gaps notes what the replies lack
    */
   AdminClient(
       List<Endpoint> endpoints,
       Credentials credentials,
       Function<Endpoint, @Nullable SslContext> tls,
-      Duration timeout) {
+      Duration timeout,
+      Gaps gaps) {
+    this.gaps = gaps;
     this.tls = tls;
     this.credentials = credentials;
     this.endpoints = List.copyOf(endpoints);
@@ -182,16 +186,17 @@ public final class AdminClient implements AutoCloseable {
     }
   }
 
-  private static <Q, R> R send(Channel channel, MethodDescriptor<Q, R> method, Q request, long ms) {
+  private <Q, R> R send(Channel channel, MethodDescriptor<Q, R> method, Q request, long ms) {
     CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(ms, TimeUnit.MILLISECONDS);
-    return ClientCalls.blockingUnaryCall(channel, method, options, request);
+    return gaps.note(request, ClientCalls.blockingUnaryCall(channel, method, options, request));
   }
 
   /** Loads the classes of a client. A channel connects only for a call, so nothing is sent. */
   static void loadClasses() {
     Endpoint unused = new Endpoint("127.0.0.1", 1);
     try (AdminClient client =
-        new AdminClient(List.of(unused), Credentials.NONE, endpoint -> null, Duration.ZERO)) {
+        new AdminClient(
+            List.of(unused), Credentials.NONE, endpoint -> null, Duration.ZERO, new Gaps())) {
       client.channel(unused);
     }
   }

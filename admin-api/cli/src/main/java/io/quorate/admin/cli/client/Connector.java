@@ -94,6 +94,7 @@ public final class Connector {
 
   private final Map<String, String> environment;
   private final Terminal terminal;
+  private final Gaps gaps = new Gaps();
 
   /** Those that were asked for; {@code --watch} must not ask again. */
   private @Nullable Credentials known;
@@ -120,7 +121,12 @@ public final class Connector {
     }
     Credentials credentials = known == null ? credentials() : known;
     known = credentials;
-    return new AdminClient(endpoints, credentials, encryption(endpoints.size())::of, timeout);
+    return new AdminClient(endpoints, credentials, encryption(endpoints.size())::of, timeout, gaps);
+  }
+
+  /** What the replies to all its clients lack. */
+  public Gaps gaps() {
+    return gaps;
   }
 
   private Encryption encryption(int endpoints) {

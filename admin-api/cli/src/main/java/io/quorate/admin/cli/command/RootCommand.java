@@ -3,6 +3,7 @@ package io.quorate.admin.cli.command;
 import com.google.gson.JsonElement;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
+import io.quorate.admin.Incomplete;
 import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.client.AdminException;
 import io.quorate.admin.cli.client.Connector;
@@ -183,6 +184,16 @@ public abstract class RootCommand {
   /** Prints a note to the standard error. */
   public void printNote(String text) {
     spec.commandLine().getErr().println("quorate: " + PlainText.printable(text));
+  }
+
+  /** Says what the output since the last call lacks, and returns whether it lacks something. */
+  public boolean reportGaps() {
+    List<String> missing = connector.gaps().take();
+    if (!missing.isEmpty()) {
+      spec.commandLine().getOut().flush();
+      printNote(Incomplete.describe(String.join(", ", missing)));
+    }
+    return !missing.isEmpty();
   }
 
   public AdminClient connect() {

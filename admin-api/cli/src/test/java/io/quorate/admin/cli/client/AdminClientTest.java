@@ -26,7 +26,8 @@ class AdminClientTest {
               new Endpoint("127.0.0.1", 3)),
           Credentials.NONE,
           endpoint -> null,
-          Duration.ofHours(3));
+          Duration.ofHours(3),
+          new Gaps());
   private final List<Integer> askedPorts = new ArrayList<>();
 
   @AfterEach

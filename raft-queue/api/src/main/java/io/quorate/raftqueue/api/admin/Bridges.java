@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,8 +53,12 @@ public interface Bridges {
   /** Stops a bridge and starts it again, on whichever node it runs. Fails with NOT_FOUND. */
   CompletableFuture<Void> restart(String kind, String vhost, String name);
 
-  /** All bridges of the cluster, by kind, virtual host and name. Waits at most 2 s for a node. */
-  CompletableFuture<List<Status>> status();
+  /**
+   * All bridges of the cluster, by kind, virtual host and name. Waits at most 2 s for a node.
+   *
+   * @param onSilent is told each node that has not replied, if it may run one of the bridges
+   */
+  CompletableFuture<List<Status>> status(IntConsumer onSilent);
 
   /** The move from a running RabbitMQ. */
   default Migrations migrations() {
