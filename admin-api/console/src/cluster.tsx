@@ -22,10 +22,11 @@ type Group = ClusterHealth['groups'][number]
 interface Outcome {
   moves: { shard: number; from: number[]; to: number[] }[]
   nodes_to_lose: number
+  may_stop: boolean
 }
 
 const CHANGES: Record<string, { title: string; text: string; submit: string }> = {
-  draining: { title: 'Drain', submit: 'Drain', text: 'Other nodes take over what it leads. It keeps its replicas, and can be stopped then.' },
+  draining: { title: 'Drain', submit: 'Drain', text: 'Other nodes take over what it leads. It keeps its replicas.' },
   active: { title: 'Resume', submit: 'Resume', text: 'It leads shards and serves clients again.' },
   leaving: { title: 'Remove', submit: 'Remove', text: 'Its replicas move to other nodes. Then it leaves the cluster for good.' },
 }
@@ -47,6 +48,9 @@ function NodeChange({ node, state, onClose }: { node: Member; state: string; onC
         <>
           {outcome.moves.length > 0 && <p>Replicas of {plural(outcome.moves.length, 'shard')} move.</p>}
           <p class={outcome.nodes_to_lose === 0 ? 'warning' : ''}>Afterwards {outcome.nodes_to_lose === 0 ? 'no node' : plural(outcome.nodes_to_lose, 'node')} may fail.</p>
+          {state === 'draining' && (outcome.may_stop
+            ? <p>As the cluster is now, the node can be stopped when it leads nothing.</p>
+            : <p class="warning">Do not stop this node now: queues would have no majority without it.</p>)}
           <Form action={async () => { await call('PUT', address, { state }); onClose() }} submit={submit} danger={state === 'leaving'} onCancel={onClose} />
         </>
       )}

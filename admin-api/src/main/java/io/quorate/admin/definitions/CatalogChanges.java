@@ -1,6 +1,7 @@
 package io.quorate.admin.definitions;
 
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogResult;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
@@ -31,28 +32,69 @@ public final class CatalogChanges {
   private final Object checking;
   private final @Nullable String caller;
 
+  /** Null if a change may take the last administrator away. */
+  private final CatalogChange.@Nullable Guard guard;
+
   /**
    * @param executor makes and checks changes
    */
   public CatalogChanges(Broker broker, Executor executor) {
-    this(broker, executor, new Object(), null);
+    this(broker, executor, new Object(), null, null);
   }
 
   private CatalogChanges(
-      Broker broker, Executor executor, Object checking, @Nullable String caller) {
+      Broker broker,
+      Executor executor,
+      Object checking,
+      @Nullable String caller,
+      CatalogChange.@Nullable Guard guard) {
     this.broker = broker;
     this.executor = executor;
     this.checking = checking;
     this.caller = caller;
+    this.guard = guard;
   }
 
-  /** For changes whose events name a user. */
+  /** For the changes of a user. Their events name it, and they must leave an administrator. */
   public CatalogChanges by(UserDefinition user) {
-    return new CatalogChanges(broker, executor, checking, user.name());
+    return by(user, false);
+  }
+
+  /**
+   * As {@link #by(UserDefinition)}. A user who does not depend on the catalog remains as an
+   * administrator whatever it changes, and needs no force.
+   *
+   * @param isForced whether a change may take the last administrator away
+   */
+  public CatalogChanges by(UserDefinition user, boolean isForced) {
+    return new CatalogChanges(
+        broker,
+        executor,
+        checking,
+        user.name(),
+        isForced || !user.dependsOnCatalog() ? null : guardOf(user));
+  }
+
+  /** The login of the caller shows who needs no password: the caller itself, or its roles. */
+  private CatalogChange.Guard guardOf(UserDefinition user) {
+    return user.password() == null
+        ? new CatalogChange.Guard(broker.catalog().user(user.name()) == null, user.name())
+        : new CatalogChange.Guard(false, "");
+  }
+
+  private CatalogChange guard(CatalogChange change) {
+    return guard != null && change instanceof CatalogChange.UserChange ofUser
+        ? ofUser.with(guard)
+        : change;
+  }
+
+  /** What changes would do, in their order. */
+  List<Catalog.Effect> findEffects(List<? extends CatalogChange> changes) {
+    return broker.catalog().check(changes.stream().map(this::guard).toList());
   }
 
   CompletableFuture<CatalogResult> make(CatalogChange change) {
-    return broker.changeCatalog(change, caller);
+    return broker.changeCatalog(guard(change), caller);
   }
 
   /**
@@ -61,19 +103,33 @@ public final class CatalogChanges {
    * @param plan whether to check it only; it fails as the change would
    */
   public CompletableFuture<?> make(CatalogChange change, boolean plan) {
-    return plan
-        ? broker.refreshCatalog().thenAcceptAsync(refreshed -> check(change), executor)
-        : make(change);
+    return plan ? check(List.of(change)) : make(change);
+  }
+
+  /** Makes changes that do not depend on each other, and none if a check refuses one of them. */
+  public CompletableFuture<?> makeAll(List<? extends CatalogChange> changes) {
+    return check(changes)
+        .thenCompose(
+            checked ->
+                CompletableFuture.allOf(
+                    changes.stream().map(this::make).toArray(CompletableFuture<?>[]::new)));
+  }
+
+  private CompletableFuture<Void> check(List<? extends CatalogChange> changes) {
+    return broker.refreshCatalog().thenAcceptAsync(refreshed -> require(changes), executor);
   }
 
   /** One at a time: each copies the catalog. */
-  private void check(CatalogChange change) {
-    RefusedException refusal;
+  private void require(List<? extends CatalogChange> changes) {
+    List<Catalog.Effect> effects;
     synchronized (checking) {
-      refusal = broker.catalog().check(List.of(change)).get(0).refusal();
+      effects = findEffects(changes);
     }
-    if (refusal != null) {
-      throw refusal;
+    for (Catalog.Effect effect : effects) {
+      RefusedException refusal = effect.refusal();
+      if (refusal != null) {
+        throw refusal;
+      }
     }
   }
 

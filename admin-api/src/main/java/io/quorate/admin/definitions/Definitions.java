@@ -208,13 +208,13 @@ public final class Definitions {
     DefinitionsReader reader = new DefinitionsReader(broker, bridges, options.vhost(), report);
     List<Definition> definitions;
     try {
-      definitions = reader.read(file);
+      definitions = Demotions.putLast(reader.read(file), broker.catalog());
     } catch (IOException | IllegalArgumentException e) {
       throw new RefusedException(Reason.COMMAND_INVALID, String.valueOf(e.getMessage()));
     }
     Catalog catalog = broker.catalog();
     List<Catalog.Effect> effects =
-        catalog.check(definitions.stream().map(Definition::change).toList());
+        this.changes.findEffects(definitions.stream().map(Definition::change).toList());
     TieWarnings ties = new TieWarnings();
     Omissions omissions = new Omissions(catalog, report, reader);
     List<Definition> changes = new ArrayList<>();
@@ -333,6 +333,9 @@ public final class Definitions {
       PolicyDefinition policy = changes.get(i).policy();
       if (policy != null && !withPolicy.add(policy.vhost())) {
         break; // a lower policy waits until the higher one is in force
+      }
+      if (i > from && Demotions.isDemotion(changes.get(i), broker.catalog())) {
+        break; // an administrator goes only when its successors are there
       }
       sent.add(make(changes.get(i).change()));
     }

@@ -90,7 +90,7 @@ final class AccessServiceImpl implements Methods.Service {
     return (request.getCreate()
             ? createUser(request, password, call.user())
             : changes
-                .by(call.user())
+                .by(call.user(), request.getForce())
                 .changeUser(
                     request.getName(), user -> changed(user, request, password), request.getPlan()))
         .thenApply(
@@ -169,7 +169,7 @@ final class AccessServiceImpl implements Methods.Service {
             .build();
     return services
         .accounts()
-        .deleteUser(caller, request.getName(), request.getPlan())
+        .deleteUser(caller, request.getName(), request.getPlan(), request.getForce())
         .thenApply(done -> response);
   }
 

@@ -228,12 +228,12 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
     return CompletableFuture.completedFuture(new Reply(503, body.toString(), Map.of()));
   }
 
-  /** Whether shards would lose their majority with this node. */
+  /** Whether shards would lose their majority with this node. As in RabbitMQ, one alone passes. */
   private CompletableFuture<Reply> quorumCritical(Call call) {
     int self = services.status().nodeId();
     List<JsonObject> critical = new ArrayList<>();
     for (Redundancy.Quorum group : Redundancy.of(services.status()).needing(self)) {
-      if (group.voters().size() > 1) {
+      if (services.status().nodes().size() > 1) {
         String name = Group.name(group.group());
         critical.add(
             Json.object(

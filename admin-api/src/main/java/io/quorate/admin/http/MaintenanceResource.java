@@ -64,8 +64,8 @@ record MaintenanceResource(Services services) implements Routes.Resource {
             "/quorate/v1/nodes/:node/state",
             Operation.SET_NODE_STATE,
             "drains, activates, replaces or removes a node; with plan only says what would move")
-        .body("state string", "plan boolean?")
-        .publishedAs("NodeChange", "changed", "moves", "nodes_to_lose")
+        .body("state string", "plan boolean?", "force boolean?")
+        .publishedAs("NodeChange", "changed", "moves", "nodes_to_lose", "may_stop")
         .oneLater(SetNodeStateResponse.class, this::setNodeState);
     routes
         .put(
@@ -141,6 +141,7 @@ record MaintenanceResource(Services services) implements Routes.Resource {
         SetNodeStateRequest.newBuilder()
             .setNode(integer(call, "node"))
             .setState(state)
+            .setForce(body.flag("force", false))
             .setPlan(body.flag("plan", false))
             .build();
     return services.maintenance().setNodeState(request);

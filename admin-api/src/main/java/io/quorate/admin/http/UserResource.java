@@ -37,6 +37,9 @@ record UserResource(Services services) implements Routes.Resource {
 
   record PasswordHashView(String ok) {}
 
+  /** Lets a change take the last administrator away. */
+  private static final String FORCE = "force";
+
   private static final Logger LOG = LoggerFactory.getLogger(UserResource.class);
 
   @Override
@@ -66,6 +69,7 @@ record UserResource(Services services) implements Routes.Resource {
         .list(UserView.class, call -> list(user -> user.permissions().isEmpty()));
     routes
         .post("/users/bulk-delete", Operation.DELETE_USER, "deletes users")
+        .query(FORCE + " boolean")
         .body("users array")
         .done(this::deleteAll);
     String one = "/users/:user";
@@ -77,9 +81,13 @@ record UserResource(Services services) implements Routes.Resource {
         .oneLater(UserView.class, call -> find(call).thenApply(UserResource::describe));
     routes
         .put(one, Operation.PUT_USER, "creates or changes a user")
+        .query(FORCE + " boolean")
         .body(fields)
         .created(this::put);
-    routes.delete(one, Operation.DELETE_USER, "deletes a user").done(this::delete);
+    routes
+        .delete(one, Operation.DELETE_USER, "deletes a user")
+        .query(FORCE + " boolean")
+        .done(this::delete);
     routes
         .post("/quorate/v1" + one, Operation.PUT_USER, "creates a user, and fails if it exists")
         .body(fields)
@@ -89,6 +97,7 @@ record UserResource(Services services) implements Routes.Resource {
             "/quorate/v1" + one,
             Operation.PUT_USER,
             "changes only the given fields of an existing user")
+        .query(FORCE + " boolean")
         .body(fields)
         .done(this::change);
     routes
@@ -147,7 +156,7 @@ record UserResource(Services services) implements Routes.Resource {
     }
     return services
         .accounts()
-        .putUser(call.user(), call.path("user"), given::applyTo)
+        .putUser(call.user(), call.path("user"), call.flag(FORCE), given::applyTo)
         .thenApply(done -> known == null);
   }
 
@@ -166,6 +175,7 @@ record UserResource(Services services) implements Routes.Resource {
         .putUser(
             call.user(),
             call.path("user"),
+            /* isForced= */ false,
             old -> {
               if (call.catalog().user(old.name()) != null) {
                 throw HttpError.badRequest("User \"%s\" already exists".formatted(old.name()));
@@ -179,7 +189,7 @@ record UserResource(Services services) implements Routes.Resource {
     boolean hasPassword = given.item().has("password") || given.item().has("password_hash");
     return services
         .changes()
-        .by(call.user())
+        .by(call.user(), call.flag(FORCE))
         .changeUser(
             call.path("user"),
             old ->
@@ -189,14 +199,15 @@ record UserResource(Services services) implements Routes.Resource {
 
   private CompletableFuture<?> delete(Call call) {
     return find(call)
-        .thenCompose(user -> services.accounts().deleteUser(call.user(), user.name(), false));
+        .thenCompose(
+            user ->
+                services.accounts().deleteUser(call.user(), user.name(), false, call.flag(FORCE)));
   }
 
   private CompletableFuture<?> deleteAll(Call call) {
-    return CompletableFuture.allOf(
-        call.body().texts("users").stream()
-            .map(user -> services.accounts().deleteUser(call.user(), user, false))
-            .toArray(CompletableFuture<?>[]::new));
+    return services
+        .accounts()
+        .deleteUsers(call.user(), call.body().texts("users"), call.flag(FORCE));
   }
 
   private List<LimitsView> limits(Call call) {

@@ -65,16 +65,25 @@ public final class Accounts {
 
   /** Creates or changes a user. The change gets the latest definition, or an empty one. */
   public CompletableFuture<?> putUser(
-      UserDefinition caller, String name, UnaryOperator<UserDefinition> change) {
+      UserDefinition caller, String name, boolean isForced, UnaryOperator<UserDefinition> change) {
     Supplier<UserDefinition> latest =
         () -> Objects.requireNonNullElse(broker.catalog().user(name), UserItem.newUser(name));
     return changes
-        .by(caller)
+        .by(caller, isForced)
         .changeLatest(() -> new CatalogChange.PutUser(change.apply(latest.get())), false);
   }
 
-  public CompletableFuture<?> deleteUser(UserDefinition caller, String name, boolean isPlan) {
-    return changes.by(caller).make(new CatalogChange.DeleteUser(name), isPlan);
+  public CompletableFuture<?> deleteUser(
+      UserDefinition caller, String name, boolean isPlan, boolean isForced) {
+    return changes.by(caller, isForced).make(new CatalogChange.DeleteUser(name), isPlan);
+  }
+
+  /** Deletes none of the users if no administrator would remain. */
+  public CompletableFuture<?> deleteUsers(
+      UserDefinition caller, List<String> names, boolean isForced) {
+    return changes
+        .by(caller, isForced)
+        .makeAll(names.stream().map(CatalogChange.DeleteUser::new).toList());
   }
 
   /** Limits after changes; a negative value removes a limit. */

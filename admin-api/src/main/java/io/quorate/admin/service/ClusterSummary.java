@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Sums up the state of all nodes and Raft groups. */
 public final class ClusterSummary {
@@ -53,7 +54,7 @@ public final class ClusterSummary {
             .setAnsweredBy(status.nodeId())
             .setVersion(Release.THIS.version())
             .setShards(shards.size())
-            .setShardsAvailable((int) shards.stream().filter(ClusterSummary::isAvailable).count())
+            .setShardsAvailable((int) shards.stream().filter(this::isAvailable).count())
             .setQueues(broker.catalog().countQueues(shard -> true))
             .setNodesToLose(redundancy.nodesToLose());
     Upgrade upgrade = Upgrade.of(broker.catalog().membership(), status.nodes());
@@ -71,7 +72,7 @@ public final class ClusterSummary {
     List<Problem> named = new ArrayList<>();
     List<DiskForecast> disks = status.disks();
     disks.forEach(disk -> response.addDisks(toMessage(disk)));
-    boolean isAvailable = all.stream().allMatch(ClusterSummary::isAvailable);
+    boolean isAvailable = all.stream().allMatch(this::isAvailable);
     for (Problem problem : problems) {
       if (problem.kind() == Kind.NODE_UNREACHABLE && isAvailable) {
         String text = problem.text() + ": clients of the other nodes continue";
@@ -121,11 +122,11 @@ public final class ClusterSummary {
         response.addProblems("node %d is new, and receives its data".formatted(node.id()));
       } else if (node.state() == Membership.State.LEAVING) {
         outcome = status.outcome(membership);
-        List<Integer> kept = outcome.shardsOf(node.id());
+        String obstacle = NodeRemoval.findObstacle(node.id(), outcome, status);
         response.addProblems(
             "node %d is leaving: %s"
                 .formatted(
-                    node.id(), kept.isEmpty() ? "its replicas are being moved" : noRoom(kept)));
+                    node.id(), obstacle == null ? "its replicas are being moved" : obstacle));
       }
     }
     if (outcome != null) {
@@ -214,11 +215,6 @@ public final class ClusterSummary {
     return disk.build();
   }
 
-  static String noRoom(List<Integer> shards) {
-    return "no other node can take its replicas of the shards %s; expected one that is reachable, with enough disk and memory"
-        .formatted(shards);
-  }
-
   private Node.Builder node(ClusterStatus.Node node, List<Shard> groups) {
     Node.Builder reply = Node.newBuilder();
     Duration lag = status.standbyLag(node.id());
@@ -300,9 +296,11 @@ public final class ClusterSummary {
       response.setCatalogLeader(group.getLeader());
     }
     List<Integer> missing =
-        group.getReplicasList().stream()
-            .filter(replica -> !replica.getReachable())
-            .map(Replica::getNode)
+        Stream.concat(
+                voters(group).stream(), group.getReplicasList().stream().map(Replica::getNode))
+            .distinct()
+            .sorted()
+            .filter(node -> !answers(group, node))
             .toList();
     List<Integer> others = missing.stream().filter(node -> !silent.contains(node)).toList();
     String name = ClusterStatus.Group.name(group.getId());
@@ -374,8 +372,23 @@ public final class ClusterSummary {
         && replica.getAppliedIndex() + ClusterStatus.MAX_LAG_ENTRIES >= group.getCommitIndex();
   }
 
-  private static boolean isAvailable(Shard group) {
-    long reachable = group.getReplicasList().stream().filter(Replica::getReachable).count();
-    return group.hasLeader() && reachable * 2 > group.getReplicasCount();
+  private boolean isAvailable(Shard group) {
+    return group.hasLeader() && Redundancy.isMajority(voters(group), node -> answers(group, node));
+  }
+
+  /** While replicas move, those that the leader names decide, and not those that are planned. */
+  private static List<Integer> voters(Shard group) {
+    return group.getMembersCount() > 0
+        ? group.getMembersList()
+        : group.getReplicasList().stream().map(Replica::getNode).toList();
+  }
+
+  /** A voter that is to lose its replica was not asked, so its link tells. */
+  private boolean answers(Shard group, int node) {
+    return group.getReplicasList().stream()
+        .filter(replica -> replica.getNode() == node)
+        .findFirst()
+        .map(Replica::getReachable)
+        .orElseGet(() -> status.isReachable(node));
   }
 }

@@ -109,8 +109,13 @@ public final class Maintenance {
               .formatted(
                   request.getNode(), current.present().stream().map(Membership.Node::id).toList()));
     }
+    Redundancy now = Redundancy.of(status);
     SetNodeStateResponse.Builder response =
-        SetNodeStateResponse.newBuilder().setNode(node.id()).setState(request.getState());
+        SetNodeStateResponse.newBuilder()
+            .setNode(node.id())
+            .setState(request.getState())
+            .setNodesToLose(now.nodesToLose())
+            .setMayStop(now.needing(node.id()).isEmpty());
     if (node.state() == state) {
       return CompletableFuture.completedFuture(response.build());
     }
@@ -143,21 +148,37 @@ public final class Maintenance {
           "no other node is active: expected at least one that remains; 'quorate node resume' makes a drained node active again");
     }
     Membership outcome = status.outcome(changed);
-    List<Integer> kept = outcome.shardsOf(node.id());
-    if (state == Membership.State.LEAVING && !kept.isEmpty()) {
-      throw new RefusedException(
-          Reason.PRECONDITION_FAILED,
-          "node %d must stay: %s".formatted(node.id(), ClusterSummary.noRoom(kept)));
+    if (!request.getForce() && state != Membership.State.ACTIVE && !isStandby && !isLate) {
+      requireService(node, outcome, state == Membership.State.LEAVING);
     }
-    response
-        .addAllMoves(moves(current, outcome))
-        .setNodesToLose(Redundancy.expected(outcome, status).nodesToLose());
+    response.addAllMoves(moves(current, outcome));
+    if (state == Membership.State.LEAVING) { // the other states change no voters
+      response.setNodesToLose(Redundancy.expected(outcome, status).nodesToLose());
+    }
     if (request.getPlan()) {
       return CompletableFuture.completedFuture(response.build());
     }
     return broker
         .changeCatalog(new CatalogChange.PutMembership(changed))
         .thenApply(done -> response.setChanged(true).build());
+  }
+
+  /** Refuses a change after which the nodes that answer could not serve the queues. */
+  private void requireService(Membership.Node node, Membership outcome, boolean isLeaving) {
+    String obstacle = isLeaving ? NodeRemoval.findObstacle(node.id(), outcome, status) : null;
+    if (obstacle == null
+        && isServing(node)
+        && outcome.present().stream().noneMatch(this::isServing)) {
+      obstacle = "no other active node answers; start one, or resume a drained one";
+    }
+    if (obstacle != null) {
+      throw new RefusedException(
+          Reason.PRECONDITION_FAILED, "node %d must stay: %s".formatted(node.id(), obstacle));
+    }
+  }
+
+  private boolean isServing(Membership.Node node) {
+    return node.state() == Membership.State.ACTIVE && status.isReachable(node.id());
   }
 
   /** Whether a node is outside the cluster, with data that a recovery did not know. */

@@ -11,7 +11,6 @@ import io.quorate.raftqueue.api.catalog.CatalogChange.DeleteExchange;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeletePolicy;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeleteQueue;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeleteReplacedQueue;
-import io.quorate.raftqueue.api.catalog.CatalogChange.DeleteUser;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeleteVhost;
 import io.quorate.raftqueue.api.catalog.CatalogChange.NodeStarted;
 import io.quorate.raftqueue.api.catalog.CatalogChange.PutMembership;
@@ -200,12 +199,8 @@ final class CatalogState {
       return putVhost(c.vhost(), verdict);
     } else if (change instanceof DeleteVhost c) {
       return deleteVhost(c.vhost());
-    } else if (change instanceof PutUser c) {
-      return putUser(c.user(), verdict);
-    } else if (change instanceof DeleteUser c) {
-      changes.note(users.get(c.user()), null);
-      onAccessChanged(users.remove(c.user()) != null);
-      return CommandResult.DONE;
+    } else if (change instanceof CatalogChange.UserChange c) {
+      return changeUser(c, verdict);
     } else if (change instanceof NodeStarted c) {
       return nodeStarted(c);
     } else if (change instanceof PutMembership c) {
@@ -470,6 +465,18 @@ final class CatalogState {
     }
     changes.note(vhost.definition(), null);
     onAccessChanged(true);
+    return CommandResult.DONE;
+  }
+
+  private CommandResult changeUser(CatalogChange.UserChange change, Verdict verdict) {
+    Refused lockout = Administrators.check(change, verdict.administrators(), users);
+    if (lockout != null) {
+      return lockout;
+    } else if (change instanceof PutUser put) {
+      return putUser(put.user(), verdict);
+    }
+    changes.note(users.get(change.name()), null);
+    onAccessChanged(users.remove(change.name()) != null);
     return CommandResult.DONE;
   }
 

@@ -52,7 +52,18 @@ final class ChangeChecks {
     if (memory > maxBytes(complete) && isAddition(complete)) {
       throw full(memory);
     }
-    proposal.setVerdict(catalog.read(s -> Validity.judge(complete, s)).encode());
+    Verdict verdict = catalog.read(s -> Validity.judge(complete, s));
+    proposal.setVerdict(verdict.encode());
+    if (complete instanceof CatalogChange.UserChange c
+        && state.membership().level() < Release.LEVEL_5) {
+      // Release 0.4.0 would apply the change in spite of the guard, so only this node checks it.
+      proposal.getVerdictBuilder().clearAdministrators();
+      CommandResult.Refused lockout =
+          catalog.read(s -> Administrators.check(c, verdict.administrators(), s.users()));
+      if (lockout != null) {
+        throw lockout.toException();
+      }
+    }
     return requireFit(proposal.build());
   }
 

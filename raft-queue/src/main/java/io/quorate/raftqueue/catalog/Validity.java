@@ -44,7 +44,13 @@ final class Validity {
         }
       }
     }
-    return new Verdict(refusal, bindingProblems, extraQueues(change, state), false, null);
+    return new Verdict(
+        refusal,
+        bindingProblems,
+        extraQueues(change, state),
+        false,
+        null,
+        Administrators.guard(change));
   }
 
   /**
@@ -56,7 +62,7 @@ final class Validity {
     BindingDefinition binding = binding(change);
     Set<String> unfit = binding == null ? Set.of() : Level1Rules.unfitSources(binding);
     if (isAccepted && unfit.isEmpty()) {
-      return new Verdict(null, Map.of(), 0, true, null);
+      return new Verdict(null, Map.of(), 0, true, null, null);
     }
     Verdict present = judge(change, state);
     Refused needsLevel = Refusals.needsLevel2();
@@ -70,6 +76,7 @@ final class Validity {
         bindingProblems,
         0,
         true,
+        null,
         null);
   }
 

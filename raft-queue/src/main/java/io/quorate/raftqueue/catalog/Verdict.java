@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.catalog;
 
+import io.quorate.log.v1.AdministratorGuard;
 import io.quorate.log.v1.StoredVerdict;
 import io.quorate.log.v1.TrashVerdict;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
@@ -21,13 +22,15 @@ import org.jspecify.annotations.Nullable;
  * @param extraQueues by how many queues a declaration may exceed the limit of its virtual host
  * @param isOfLevel1 whether a redeclaration must repeat all arguments that level 1 compares
  * @param trash null unless the change is a deletion that concerns the trash
+ * @param administrators null unless a change of a user must leave an administrator
  */
 record Verdict(
     @Nullable Refused refusal,
     Map<String, String> bindingProblems,
     int extraQueues,
     boolean isOfLevel1,
-    @Nullable TrashVerdict trash) {
+    @Nullable TrashVerdict trash,
+    @Nullable AdministratorGuard administrators) {
 
   StoredVerdict encode() {
     StoredVerdict.Builder stored =
@@ -36,6 +39,9 @@ record Verdict(
             .setExtraQueues(extraQueues);
     if (refusal != null) {
       stored.setReason(refusal.reason().name()).setText(refusal.text());
+    }
+    if (administrators != null) {
+      stored.setAdministrators(administrators);
     }
     return stored.build();
   }
@@ -48,7 +54,8 @@ record Verdict(
         stored.getBindingProblemsMap(),
         stored.getExtraQueues(),
         false,
-        stored.hasTrash() ? stored.getTrash() : null);
+        stored.hasTrash() ? stored.getTrash() : null,
+        stored.hasAdministrators() ? stored.getAdministrators() : null);
   }
 
   /** A reason that only another release knows is a refusal all the same. */

@@ -18,7 +18,8 @@ final class VhostRestore {
   /**
    * The definitions were valid, and the limit of queues may have been lowered below their count.
    */
-  private static final Verdict VALID = new Verdict(null, Map.of(), Integer.MAX_VALUE, false, null);
+  private static final Verdict VALID =
+      new Verdict(null, Map.of(), Integer.MAX_VALUE, false, null, null);
 
   private VhostRestore() {}
 

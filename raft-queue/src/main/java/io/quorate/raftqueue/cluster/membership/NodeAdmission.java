@@ -98,7 +98,8 @@ public final class NodeAdmission {
     if (keepsNumber && status.isReachable(number)) {
       return RefusedException.future(
           Reason.UNAVAILABLE,
-          "node %d still runs: stop it, and this node takes its place".formatted(number));
+          "node %d still runs: stop it when 'quorate node replace' says so, and this node takes its place"
+              .formatted(number));
     }
     Membership.Node occupant =
         findOtherAt(current, number, request.getHost(), request.getRaftPort());

@@ -115,6 +115,8 @@ public final class NodeCommand extends CommandGroup {
   void drain(
       @Parameters(paramLabel = "NODE", description = "Number of the node.") int node,
       @Option(names = "--plan", description = Words.PLAN) boolean plan,
+      @Option(names = "--force", description = "Also if no other active node answers.")
+          boolean force,
       @Mixin Waiting waiting,
       @Option(
               names = NodeJobs.OPTION,
@@ -131,7 +133,7 @@ public final class NodeCommand extends CommandGroup {
       if (awaitsJobs) {
         NodeJobs.requireSupport(status.read());
       }
-      set(plan, node, NodeState.NODE_STATE_DRAINING, "is draining");
+      set(change(plan, node, NodeState.NODE_STATE_DRAINING).setForce(force), "is draining");
       if (plan || !waits) {
         return;
       }
@@ -154,7 +156,7 @@ public final class NodeCommand extends CommandGroup {
   void resume(
       @Parameters(paramLabel = "NODE", description = "Number of the node.") int node,
       @Option(names = "--plan", description = Words.PLAN) boolean plan) {
-    set(plan, node, NodeState.NODE_STATE_ACTIVE, "is active");
+    set(change(plan, node, NodeState.NODE_STATE_ACTIVE), "is active");
   }
 
   @Command(
@@ -168,9 +170,14 @@ public final class NodeCommand extends CommandGroup {
   void remove(
       @Parameters(paramLabel = "NODE", description = "Number of the node.") int node,
       @Option(names = "--plan", description = Words.PLAN) boolean plan,
+      @Option(
+              names = "--force",
+              description =
+                  "Also if no other node can take its place. The node leaves when one can.")
+          boolean force,
       @Mixin Waiting waiting) {
     boolean waits = waiting.isWanted();
-    set(plan, node, NodeState.NODE_STATE_LEAVING, "is leaving");
+    set(change(plan, node, NodeState.NODE_STATE_LEAVING).setForce(force), "is leaving");
     if (waits && !plan) {
       AtomicBoolean wasLeaving = new AtomicBoolean();
       await(waiting.limit(), explained(waiting, status -> whyNotRemoved(status, node, wasLeaving)));
@@ -200,7 +207,7 @@ public final class NodeCommand extends CommandGroup {
     GetStatusResponse before =
         root.call(ClusterServiceGrpc.getGetStatusMethod(), GetStatusRequest.getDefaultInstance());
     if (plan || !ReplacementProgress.hasSuccessor(before, node)) {
-      SetNodeStateResponse reply = request(plan, node, NodeState.NODE_STATE_REPLACING);
+      SetNodeStateResponse reply = request(change(plan, node, NodeState.NODE_STATE_REPLACING));
       root.printLine(reply, "node " + node + " is to be replaced" + Words.onlyPlanned(plan));
     }
     if (!plan) {
@@ -290,15 +297,17 @@ public final class NodeCommand extends CommandGroup {
             AdminException.failed(reason + "; the work goes on: see 'quorate cluster status'"));
   }
 
-  private SetNodeStateResponse request(boolean plan, int node, NodeState state) {
-    SetNodeStateRequest request =
-        SetNodeStateRequest.newBuilder().setNode(node).setState(state).setPlan(plan).build();
-    return root.call(ClusterServiceGrpc.getSetNodeStateMethod(), request);
+  private static SetNodeStateRequest.Builder change(boolean plan, int node, NodeState state) {
+    return SetNodeStateRequest.newBuilder().setNode(node).setState(state).setPlan(plan);
   }
 
-  private void set(boolean plan, int node, NodeState state, String done) {
-    SetNodeStateResponse reply = request(plan, node, state);
-    root.print(reply, out -> print(reply, plan, done, out));
+  private SetNodeStateResponse request(SetNodeStateRequest.Builder change) {
+    return root.call(ClusterServiceGrpc.getSetNodeStateMethod(), change.build());
+  }
+
+  private void set(SetNodeStateRequest.Builder change, String done) {
+    SetNodeStateResponse reply = request(change);
+    root.print(reply, out -> print(reply, change.getPlan(), done, out));
   }
 
   private static void print(

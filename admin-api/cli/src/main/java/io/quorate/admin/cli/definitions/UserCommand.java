@@ -42,6 +42,8 @@ public final class UserCommand extends CommandGroup {
 
   private static final int RANDOM_BYTES = 16;
 
+  private static final String FORCE = "Also if no administrator who can log in remains.";
+
   /** Where a password comes from. */
   static final class Password {
 
@@ -118,11 +120,14 @@ public final class UserCommand extends CommandGroup {
       @Parameters(paramLabel = "NAME", description = "Name of the user.") String name,
       @ArgGroup(exclusive = true) @Nullable Password password,
       @ArgGroup(exclusive = false) @Nullable Properties properties,
-      @Option(names = "--plan", description = Words.PLAN) boolean plan) {
+      @Option(names = "--plan", description = Words.PLAN) boolean plan,
+      @Option(names = "--force", description = FORCE) boolean force) {
     if (password == null && properties == null) {
       throw invalid("nothing to change: expected a password, --tag or --limit");
     }
-    put(request(name, password, properties).setPlan(plan).build(), "user " + name + " is changed");
+    put(
+        request(name, password, properties).setPlan(plan).setForce(force).build(),
+        "user " + name + " is changed");
   }
 
   private void put(PutUserRequest request, String done) {
@@ -182,8 +187,10 @@ public final class UserCommand extends CommandGroup {
       description = "Delete a user and close its connections. One that does not exist is no error.")
   void delete(
       @Parameters(paramLabel = "NAME", description = "Name of the user.") String name,
-      @Mixin Deletion options) {
-    DeleteUserRequest.Builder request = DeleteUserRequest.newBuilder().setName(name);
+      @Mixin Deletion options,
+      @Option(names = "--force", description = FORCE) boolean force) {
+    DeleteUserRequest.Builder request =
+        DeleteUserRequest.newBuilder().setName(name).setForce(force);
     root.delete(
         options,
         AccessServiceGrpc.getDeleteUserMethod(),

@@ -34,6 +34,16 @@ public record Redundancy(List<Quorum> groups) {
       return countSpare(holders.size(), voters.size());
     }
 
+    /** Returns whether the voters that have the data are a majority. */
+    public boolean hasMajority() {
+      return isMajority(voters, holders::contains);
+    }
+
+    /** Returns whether the group can spare a voter when all of them work. */
+    public boolean canEverSpare() {
+      return countSpare(voters.size(), voters.size()) > 0;
+    }
+
     /** Returns whether a node votes in the group, and the other voters are no working majority. */
     public boolean needs(int node) {
       return voters.contains(node)
@@ -139,6 +149,19 @@ public record Redundancy(List<Quorum> groups) {
   /** Returns how many more nodes may fail, whichever they are, until a group has no majority. */
   public int nodesToLose() {
     return groups.stream().mapToInt(Quorum::spare).min().orElse(0);
+  }
+
+  /** Returns the redundancy without nodes that may be gone at any moment. */
+  public Redundancy without(Set<Integer> nodes) {
+    return new Redundancy(
+        groups.stream()
+            .map(
+                group ->
+                    quorum(
+                        group.group(),
+                        group.voters(),
+                        node -> group.holders().contains(node) && !nodes.contains(node)))
+            .toList());
   }
 
   /** Returns the groups that have no majority if a node stops. */

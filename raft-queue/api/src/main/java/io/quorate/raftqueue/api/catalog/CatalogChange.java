@@ -127,14 +127,64 @@ public sealed interface CatalogChange {
     }
   }
 
+  /** A change of one user. */
+  sealed interface UserChange extends CatalogChange {
+    /** Of the user that changes. */
+    String name();
+
+    /**
+     * With one, the change is refused with PRECONDITION_FAILED if it would leave no administrator
+     * who can log in. The log has that in the verdict.
+     */
+    @Nullable Guard guard();
+
+    UserChange with(Guard guard);
+  }
+
+  /**
+   * Which administrators can log in, besides those with a password.
+   *
+   * @param hasRoles whether all of them can, as the roles of a directory
+   * @param passwordlessUser one that is known to log in otherwise; empty if there is none
+   */
+  record Guard(boolean hasRoles, String passwordlessUser) {}
+
   /**
    * Creates or replaces a user. Refused with PRECONDITION_FAILED if the user has another {@link
    * UserDefinition#revision}: it was changed meanwhile.
    */
-  record PutUser(UserDefinition user) implements CatalogChange {}
+  record PutUser(UserDefinition user, @Nullable Guard guard) implements UserChange {
+    public PutUser(UserDefinition user) {
+      this(user, null);
+    }
+
+    @Override
+    public String name() {
+      return user.name();
+    }
+
+    @Override
+    public PutUser with(Guard other) {
+      return new PutUser(user, other);
+    }
+  }
 
   /** Deletes a user; one that does not exist is no error. */
-  record DeleteUser(String user) implements CatalogChange {}
+  record DeleteUser(String user, @Nullable Guard guard) implements UserChange {
+    public DeleteUser(String user) {
+      this(user, null);
+    }
+
+    @Override
+    public String name() {
+      return user;
+    }
+
+    @Override
+    public DeleteUser with(Guard other) {
+      return new DeleteUser(user, other);
+    }
+  }
 
   /**
    * A node has started: the queues that lived in the memory of its earlier run (exclusive and

@@ -76,7 +76,7 @@ public record UserDefinition(
 
   /**
    * A user with all tags and permissions of some users of the catalog, and the widest of their
-   * limits. Null if none of them exists.
+   * limits. It has the latest of their revisions. Null if none of them exists.
    */
   public static @Nullable UserDefinition ofRoles(String name, List<String> roles, Catalog catalog) {
     List<UserDefinition> found =
@@ -96,8 +96,17 @@ public record UserDefinition(
     }
     Map<String, Permissions> sums = new HashMap<>();
     parts.forEach((vhost, all) -> sums.put(vhost, Permissions.sum(all)));
+    long revision = found.stream().mapToLong(UserDefinition::revision).max().orElseThrow();
     return new UserDefinition(
-        name, null, Set.copyOf(tags), Map.copyOf(sums), Map.copyOf(limits), NEW);
+        name, null, Set.copyOf(tags), Map.copyOf(sums), Map.copyOf(limits), revision);
+  }
+
+  /**
+   * Whether a user who has logged in owes its tags to the catalog, as a user of it or by roles. The
+   * operator and the user of a token do not.
+   */
+  public boolean dependsOnCatalog() {
+    return revision != NEW;
   }
 
   public UserDefinition withPassword(@Nullable PasswordHash other) {
