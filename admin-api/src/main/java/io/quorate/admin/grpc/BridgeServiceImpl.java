@@ -131,9 +131,9 @@ final class BridgeServiceImpl implements Methods.Service {
   }
 
   private static Bridge toMessage(Bridges.Status status) {
-    Bridge.Builder bridge = Protos.fill(status, Bridge.newBuilder(), "node", "remaining");
-    if (status.node() != 0) {
-      bridge.setNode(status.node());
+    Bridge.Builder bridge = Protos.fill(status, Bridge.newBuilder(), "remaining");
+    if (!status.hasFigures()) {
+      return bridge.clearNode().clearForwarded().clearPending().clearUnroutable().build();
     }
     if (status.remaining() >= 0) {
       bridge.setRemaining(status.remaining());

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 record BridgeResource(Services services) implements Routes.Resource {
 
   /**
-   * @param remaining a number, or {@code unlimited}
+   * @param progress null if no node that replies runs it
    */
   record ShovelView(
       String name,
@@ -50,13 +50,31 @@ record BridgeResource(Services services) implements Routes.Resource {
       @Nullable String destQueue,
       @Nullable String destExchange,
       @Nullable String destExchangeKey,
+      @Json.Inline @Nullable Progress progress,
+      boolean exactlyOnce) {}
+
+  /**
+   * @param remaining a number, or {@code unlimited}
+   */
+  record Progress(
       long forwarded,
       long unroutable,
       @Nullable String noRoute,
       long pending,
       JsonPrimitive remaining,
-      JsonPrimitive remainingUnacked,
-      boolean exactlyOnce) {}
+      JsonPrimitive remainingUnacked) {
+
+    static Progress of(Status status) {
+      boolean isUnlimited = status.remaining() < 0;
+      return new Progress(
+          status.forwarded(),
+          status.unroutable(),
+          status.noRoute(),
+          status.pending(),
+          isUnlimited ? UNLIMITED : new JsonPrimitive(status.remaining()),
+          isUnlimited ? UNLIMITED : new JsonPrimitive(status.remaining() + status.pending()));
+    }
+  }
 
   record FederationLinkView(
       String id,
@@ -73,7 +91,7 @@ record BridgeResource(Services services) implements Routes.Resource {
       @Nullable String queue,
       @Nullable String upstreamQueue,
       @Nullable String consumerTag,
-      long forwarded) {}
+      @Nullable Long forwarded) {}
 
   /**
    * RabbitMQ has the parameter here, and clients of its older releases expect the status.
@@ -205,14 +223,7 @@ record BridgeResource(Services services) implements Routes.Resource {
         details.get("dest_queue"),
         details.get("dest_exchange"),
         details.get("dest_exchange_key"),
-        status.forwarded(),
-        status.unroutable(),
-        status.noRoute(),
-        status.pending(),
-        status.remaining() < 0 ? UNLIMITED : new JsonPrimitive(status.remaining()),
-        status.remaining() < 0
-            ? UNLIMITED
-            : new JsonPrimitive(status.remaining() + status.pending()),
+        status.hasFigures() ? Progress.of(status) : null,
         status.isExactlyOnce());
   }
 
@@ -272,7 +283,7 @@ record BridgeResource(Services services) implements Routes.Resource {
         details.get("queue"),
         details.get("upstream_queue"),
         details.get("consumer_tag"),
-        status.forwarded());
+        status.hasFigures() ? status.forwarded() : null);
   }
 
   /** The node in the path does not count: the link may have moved. */

@@ -5,6 +5,8 @@ import io.quorate.admin.service.NodeReports;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.ClusterStatus.Group;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.ArrayList;
@@ -13,6 +15,8 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -44,9 +48,6 @@ final class History {
   private final Map<String, Long> sums = new HashMap<>();
 
   private final Map<Integer, Map<String, Long>> counts = new HashMap<>();
-
-  /** By shard: a shard that does not reply counts as it was. */
-  private final Map<Integer, QueueStats> totals = new HashMap<>();
 
   /** By id, the one that has been idle the longest first. */
   private final Map<Long, QueueHistory> queues = new LinkedHashMap<>();
@@ -134,30 +135,47 @@ final class History {
       Map<Integer, Map<String, Long>> messages,
       Map<Integer, Map<Long, QueueStats>> shards) {
     shards.forEach(
-        (shard, found) -> {
-          totals.put(shard, found.getOrDefault(0L, QueueStats.EMPTY));
-          found.forEach(
-              (id, stats) -> {
-                if (id != 0) {
-                  add(second, id, stats);
-                }
-              });
-        });
-    totals.keySet().retainAll(shards(status));
-    queues.keySet().removeIf(id -> broker.catalog().queue(id) == null);
-    long ready = totals.values().stream().mapToLong(QueueStats::ready).sum();
-    long unacked = totals.values().stream().mapToLong(QueueStats::unacked).sum();
-    Map<String, Long> figures = new HashMap<>(lengths(ready, unacked, ready + unacked));
-    figures.putAll(count(messages));
+        (shard, found) ->
+            found.forEach(
+                (id, stats) -> {
+                  if (id != 0) {
+                    add(second, id, stats);
+                  }
+                }));
+    for (long id : List.copyOf(queues.keySet())) {
+      QueueDefinition queue = broker.catalog().queue(id);
+      if (queue == null) {
+        queues.remove(id);
+      } else if (!shards.containsKey(queue.ref().shard())) {
+        Objects.requireNonNull(queues.get(id)).series.add(second, Map.of());
+      }
+    }
+    Map<Integer, QueueStats> ofShards = new HashMap<>();
+    shards.forEach((shard, found) -> ofShards.put(shard, found.getOrDefault(0L, QueueStats.EMPTY)));
+    Map<String, Long> figures = new HashMap<>(count(messages));
+    totals(broker.catalog(), ofShards)
+        .ifPresent(all -> figures.putAll(lengths(all.ready(), all.unacked(), all.messages())));
     cluster.add(second, figures);
+  }
+
+  /** The sum of the shards that have replied; empty if another one has queues. */
+  static Optional<QueueStats> totals(Catalog catalog, Map<Integer, QueueStats> ofShards) {
+    return catalog.countQueues(shard -> !ofShards.containsKey(shard)) > 0
+        ? Optional.empty()
+        : Optional.of(QueueStats.totals(List.copyOf(ofShards.values())));
   }
 
   private static Map<String, Long> lengths(long ready, long unacked, long all) {
     return Map.of("messages_ready", ready, "messages_unacknowledged", unacked, "messages", all);
   }
 
-  /** Adds what each node has counted since its last reply. */
+  /**
+   * Adds what each node has counted since its last reply. The sums are unknown while a node is too
+   * slow to reply. One that is unreachable drops out of them, or a node that is down for a day
+   * would hide the traffic of the others; what it counts meanwhile would be a spike at its return.
+   */
   private Map<String, Long> count(Map<Integer, Map<String, Long>> messages) {
+    counts.keySet().removeIf(node -> !messages.containsKey(node) && !status.isReachable(node));
     boolean isFirst = sums.isEmpty();
     messages.forEach(
         (node, now) -> {
@@ -167,7 +185,7 @@ final class History {
               (name, count) ->
                   sums.merge(name, increase(last.getOrDefault(name, 0L), count), Long::sum));
         });
-    return sums;
+    return messages.keySet().containsAll(counts.keySet()) ? sums : Map.of();
   }
 
   /** Of a total that begins again with 0 when a node starts, or begins to lead. */

@@ -23,7 +23,7 @@ final class MessageStats {
 
   private MessageStats() {}
 
-  /** By label. A queue whose leader has not replied has only the three main counts. */
+  /** By label. Statistics without details have only the three main counts. */
   static Map<String, QueueStats.Traffic> ofQueue(QueueStats stats) {
     Map<String, QueueStats.Traffic> counts = new HashMap<>();
     counts.put(PUBLISH.label(), stats.published());

@@ -16,8 +16,10 @@ import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +51,11 @@ record OverviewResource(Services services, LocalNode node, History history)
 
   record ExchangeType(String name, String description, boolean enabled) {}
 
-  record Totals(long connections, long channels, long consumers, long queues, long exchanges) {}
+  /**
+   * @param consumers null if the leader of a queue does not reply
+   */
+  record Totals(
+      long connections, long channels, @Nullable Long consumers, long queues, long exchanges) {}
 
   record ClusterNameView(String name) {}
 
@@ -85,36 +91,27 @@ record OverviewResource(Services services, LocalNode node, History history)
   }
 
   /** Of all queues: one request for each shard. */
-  private CompletableFuture<QueueStats> totals(Call call) {
-    List<CompletableFuture<QueueStats>> replies =
-        History.shards(services.status()).stream()
-            .map(
-                shard ->
-                    services
-                        .broker()
-                        .totals(shard)
-                        .copy()
-                        .completeOnTimeout(QueueStats.EMPTY, call.statsMs(), TimeUnit.MILLISECONDS)
-                        .exceptionally(failure -> QueueStats.EMPTY))
-            .toList();
-    return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            done -> QueueStats.totals(replies.stream().map(CompletableFuture::join).toList()));
+  private CompletableFuture<Optional<QueueTotals>> totals(Call call) {
+    Map<Integer, QueueStats> ofShards = new ConcurrentHashMap<>();
+    return CompletableFuture.allOf(
+            History.shards(services.status()).stream()
+                .map(
+                    shard ->
+                        services
+                            .broker()
+                            .totals(shard)
+                            .copy()
+                            .orTimeout(call.statsMs(), TimeUnit.MILLISECONDS)
+                            .thenAccept(found -> ofShards.put(shard, found)))
+                .toArray(CompletableFuture<?>[]::new))
+        .handle((done, failure) -> History.totals(call.catalog(), ofShards).map(QueueTotals::of));
   }
 
-  private CompletableFuture<QueueStats> totalsOfVisible(Call call) {
+  private CompletableFuture<Optional<QueueTotals>> totalsOfVisible(Call call) {
     if (seesAll(call)) {
       return totals(call); // to ask for the figures of each queue takes long
     }
-    return services
-        .stats()
-        .of(countedQueues(call), call.statsMs())
-        .thenApply(
-            figures ->
-                QueueStats.totals(
-                    figures.stream()
-                        .map(one -> one.stats() == null ? QueueStats.EMPTY : one.stats())
-                        .toList()));
+    return services.stats().of(countedQueues(call), call.statsMs()).thenApply(QueueTotals::of);
   }
 
   private static boolean seesAll(Call call) {
@@ -127,16 +124,9 @@ record OverviewResource(Services services, LocalNode node, History history)
         .toList();
   }
 
-  private OverviewView describe(Call call, Collection<NodeUsage> nodes, QueueStats queues) {
+  private OverviewView describe(
+      Call call, Collection<NodeUsage> nodes, Optional<QueueTotals> queues) {
     Series series = Right.MONITORING.isOf(call.user()) ? history.cluster() : null;
-    Map<String, Long> lengths =
-        Map.of(
-            "messages",
-            queues.ready() + queues.unacked(),
-            "messages_ready",
-            queues.ready(),
-            "messages_unacknowledged",
-            queues.unacked());
     return new OverviewView(
         clusterName(),
         services.ownName(),
@@ -158,14 +148,30 @@ record OverviewResource(Services services, LocalNode node, History history)
         new Totals(
             nodes.stream().mapToLong(NodeUsage::connections).sum(),
             nodes.stream().mapToLong(NodeUsage::channels).sum(),
-            queues.consumers(),
+            queues.map(QueueTotals::consumers).orElse(null),
             seesAll(call) ? call.catalog().countQueues(shard -> true) : countedQueues(call).size(),
             call.vhosts()
                 .mapToLong(one -> call.catalog().listedExchanges(one.name()).size())
                 .sum()),
-        withRates(lengths, Samples.of(call, "lengths"), series),
+        queues.map(known -> lengths(call, known, series)).orElse(Map.of()),
         withRates(sums(nodes, NodeUsage::messages), Samples.of(call, "msg_rates"), series),
         withRates(sums(nodes, NodeUsage::churn), Samples.NONE, series));
+  }
+
+  /** The totals of shards have no rates, so those of the whole cluster come from its history. */
+  private Map<String, Object> lengths(Call call, QueueTotals totals, @Nullable Series series) {
+    Map<String, QueueStats.Traffic> lengths =
+        Map.of(
+            "messages", totals.ready().plus(totals.unacked()),
+            "messages_ready", totals.ready(),
+            "messages_unacknowledged", totals.unacked());
+    Samples samples = Samples.of(call, "lengths");
+    if (!seesAll(call)) {
+      return MessageStats.describe(lengths, samples, null);
+    }
+    Map<String, Long> counts = new TreeMap<>();
+    lengths.forEach((name, length) -> counts.put(name, length.total()));
+    return withRates(counts, samples, series);
   }
 
   private static Map<String, Long> sums(
@@ -176,14 +182,17 @@ record OverviewResource(Services services, LocalNode node, History history)
   }
 
   /**
-   * @param series null if the user does not see all queues
+   * @param counts of the whole cluster
+   * @param series null if the user may not see samples
    */
-  private static Map<String, Object> withRates(
+  private Map<String, Object> withRates(
       Map<String, Long> counts, Samples samples, @Nullable Series series) {
     Map<String, Object> stats = new TreeMap<>(counts);
     for (String name : counts.keySet()) {
-      double rate = series == null ? 0 : series.perSecond(name);
-      stats.put(name + "_details", samples.details(rate, series, name));
+      Double rate = history.cluster().perSecond(name);
+      if (rate != null) {
+        stats.put(name + "_details", samples.details(rate, series, name));
+      }
     }
     return stats;
   }

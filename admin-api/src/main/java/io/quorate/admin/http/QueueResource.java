@@ -184,20 +184,22 @@ record QueueResource(Services services, History history, BulkyCalls lists)
     if (figure == null) {
       return null;
     }
-    Function<QueueStatsCollector.Figures, JsonElement> key =
-        one -> Json.of(figure.applyAsDouble(one.stats() == null ? QueueStats.EMPTY : one.stats()));
+    Function<QueueStatsCollector.Figures, @Nullable JsonElement> key =
+        one -> one.stats() == null ? null : Json.of(figure.applyAsDouble(one.stats()));
     return queues -> describe(call, queues, key);
   }
 
   /** In the same order; null for a queue that is gone meanwhile. */
   private <T> CompletableFuture<List<@Nullable T>> describe(
-      Call call, List<QueueDefinition> queues, Function<QueueStatsCollector.Figures, T> view) {
+      Call call,
+      List<QueueDefinition> queues,
+      Function<QueueStatsCollector.Figures, @Nullable T> view) {
     return services
         .stats()
         .of(queues, call.statsMs())
         .thenApply(
             found -> {
-              Map<Long, T> byId = new HashMap<>();
+              Map<Long, @Nullable T> byId = new HashMap<>();
               found.forEach(one -> byId.put(one.queue().ref().id(), view.apply(one)));
               return queues.stream().<@Nullable T>map(queue -> byId.get(queue.ref().id())).toList();
             });
@@ -245,7 +247,7 @@ record QueueResource(Services services, History history, BulkyCalls lists)
     return lists.run(work, new CompletableFuture<>(), timeoutMs, services.executor());
   }
 
-  /** Those with the most traffic, and those with the most messages. */
+  /** Those with the most traffic, those with the most messages, and all of a silent shard. */
   private CompletableFuture<List<QueueDefinition>> busiest(List<QueueDefinition> queues) {
     return history
         .busiest(BUSIEST)
@@ -253,7 +255,12 @@ record QueueResource(Services services, History history, BulkyCalls lists)
             shards -> {
               Set<Long> ids = new HashSet<>();
               shards.values().forEach(found -> ids.addAll(found.keySet()));
-              return queues.stream().filter(queue -> ids.contains(queue.ref().id())).toList();
+              return queues.stream()
+                  .filter(
+                      queue ->
+                          ids.contains(queue.ref().id())
+                              || !shards.containsKey(queue.ref().shard()))
+                  .toList();
             },
             services.executor());
   }

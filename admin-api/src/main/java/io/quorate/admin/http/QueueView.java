@@ -31,9 +31,7 @@ import org.jspecify.annotations.Nullable;
  * A queue with its statistics.
  *
  * @param node of its leader; empty without one
- * @param storage null if the leader does not tell
- * @param stream null unless it is one
- * @param dropped messages that it did not keep since it was declared
+ * @param figures null if its leader does not reply
  * @param replicas null for a queue in the memory of one node
  */
 record QueueView(
@@ -46,36 +44,46 @@ record QueueView(
     Map<String, Object> arguments,
     String node,
     String state,
-    int consumers,
-    double consumerCapacity,
-    double consumerUtilisation,
     String problem,
     @Nullable String problemSeverity,
-    long messages,
-    Rate messagesDetails,
-    long messagesReady,
-    Rate messagesReadyDetails,
-    long messagesUnacknowledged,
-    Rate messagesUnacknowledgedDetails,
-    long messageBytes,
-    long memory,
-    @Json.Inline @Nullable Storage storage,
-    @Json.Inline @Nullable Offsets stream,
-    Map<String, Object> messageStats,
-    @Json.Only({
-          "expired",
-          "over_length",
-          "over_delivery_limit",
-          "refused",
-          "dead_lettered",
-          "replaced"
-        })
-        QueueStats.Dropped dropped,
+    @Json.Inline @Nullable Figures figures,
     @Nullable String policy,
     @Nullable String operatorPolicy,
     Map<String, Object> effectivePolicyDefinition,
     @Nullable Long deliveryLimit,
     @Json.Inline @Nullable Replicas replicas) {
+
+  /**
+   * What only the leader of the queue knows.
+   *
+   * @param storage null if the leader does not tell
+   * @param stream null unless it is one
+   * @param dropped messages that its rules have removed or refused since it was declared
+   */
+  record Figures(
+      int consumers,
+      double consumerCapacity,
+      double consumerUtilisation,
+      long messages,
+      Rate messagesDetails,
+      long messagesReady,
+      Rate messagesReadyDetails,
+      long messagesUnacknowledged,
+      Rate messagesUnacknowledgedDetails,
+      long messageBytes,
+      long memory,
+      @Json.Inline @Nullable Storage storage,
+      @Json.Inline @Nullable Offsets stream,
+      Map<String, Object> messageStats,
+      @Json.Only({
+            "expired",
+            "over_length",
+            "over_delivery_limit",
+            "refused",
+            "dead_lettered",
+            "replaced"
+          })
+          QueueStats.Dropped dropped) {}
 
   /**
    * @param messagesPersistent all messages of a replicated queue, whatever their delivery mode
@@ -163,15 +171,12 @@ record QueueView(
 
     QueueView describe(QueueStatsCollector.Figures figures) {
       QueueDefinition queue = figures.queue();
-      QueueStats stats = figures.stats() == null ? QueueStats.EMPTY : figures.stats();
-
+      QueueStats stats = figures.stats();
       String node = figures.leader() == null ? "" : nodes.getOrDefault(figures.leader(), "");
       PolicyDefinition policy = services.catalog().policy(queue, false);
       PolicyDefinition operatorPolicy = services.catalog().policy(queue, true);
       QueueSettings settings = services.catalog().settings(queue);
       List<QueueProblem> problems = figures.problems(services.problems());
-      Series series = history.queue(queue.ref());
-      double capacity = stats.consumers() > 0 && stats.ready() == 0 ? 1.0 : 0.0;
       return new QueueView(
           queue.name(),
           queue.vhost(),
@@ -182,11 +187,23 @@ record QueueView(
           queue.arguments(),
           node,
           figures.state(),
+          QueueProblem.describe(problems),
+          QueueProblem.severityOf(problems),
+          stats == null ? null : figures(queue, stats, figures.stream()),
+          policy == null ? null : policy.name(),
+          operatorPolicy == null ? null : operatorPolicy.name(),
+          QueueArgument.effectivePolicy(policy, operatorPolicy),
+          deliveryLimit(queue, settings),
+          replicas(queue.ref().shard(), node));
+    }
+
+    private Figures figures(QueueDefinition queue, QueueStats stats, @Nullable StreamStats stream) {
+      Series series = history.queue(queue.ref());
+      double capacity = stats.consumers() > 0 && stats.ready() == 0 ? 1.0 : 0.0;
+      return new Figures(
           stats.consumers(),
           capacity,
           capacity,
-          QueueProblem.describe(problems),
-          QueueProblem.severityOf(problems),
           stats.messages(),
           lengths.details(stats.messagesPerSecond(), series, "messages"),
           stats.ready(),
@@ -196,14 +213,9 @@ record QueueView(
           stats.bodyBytes(),
           stats.memory(),
           storage(queue, stats),
-          Offsets.of(figures.stream()),
+          Offsets.of(stream),
           MessageStats.describe(MessageStats.ofQueue(stats), rates, series),
-          stats.dropped(),
-          policy == null ? null : policy.name(),
-          operatorPolicy == null ? null : operatorPolicy.name(),
-          QueueArgument.effectivePolicy(policy, operatorPolicy),
-          deliveryLimit(queue, settings),
-          replicas(queue.ref().shard(), node));
+          stats.dropped());
     }
 
     private @Nullable Storage storage(QueueDefinition queue, QueueStats stats) {

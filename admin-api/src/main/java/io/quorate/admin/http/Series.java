@@ -1,12 +1,15 @@
 package io.quorate.admin.http;
 
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Figures over time: every 5 s for the last 10 minutes, every minute for 2 hours, every 10 minutes
- * for a day. What lies between two samples is on the line between them. Thread-safe.
+ * for a day. What lies between two samples is on the line between them. A figure that a sample
+ * lacks is unknown, from the sample before it until the next one that has it. Thread-safe.
  */
 final class Series {
 
@@ -20,10 +23,19 @@ final class Series {
 
   private static final long DAY = 86_400;
 
+  private static final long UNKNOWN = Long.MIN_VALUE;
+
+  /**
+   * The latest known value of a figure.
+   *
+   * @param perSecond its change since the known value before; 0 for the first one
+   */
+  private record Known(long second, long value, double perSecond) {}
+
   /** By figure: a ring for each of the steps. */
   private final Map<String, long[][]> rings = new HashMap<>();
 
-  private final Map<String, Long> latest = new HashMap<>();
+  private final Map<String, Known> latest = new HashMap<>();
   private long first;
   private long last;
 
@@ -40,11 +52,13 @@ final class Series {
     long from = isFirst ? second : last + STEP;
     if (isFirst) {
       first = second;
+      latest.clear();
     }
-    figures.forEach(
-        (name, value) -> {
-          long[][] ring = rings.computeIfAbsent(name, key -> newRing());
-          long before = latest.getOrDefault(name, value);
+    figures.keySet().forEach(name -> rings.computeIfAbsent(name, key -> newRing()));
+    rings.forEach(
+        (name, ring) -> {
+          long before = latestValue(name);
+          long value = figures.getOrDefault(name, UNKNOWN);
           for (long at = from; at <= second; at += STEP) {
             long sample = between(before, value, at - from + STEP, second - from + STEP);
             for (int i = 0; i < STEPS.length; i++) {
@@ -53,13 +67,29 @@ final class Series {
               }
             }
           }
-          latest.put(name, value);
         });
+    figures.forEach((name, value) -> latest.put(name, next(latest.get(name), second, value)));
     last = second;
   }
 
+  /** The change during a gap is spread over the gap, so that the rate has no spike at its end. */
+  private static Known next(@Nullable Known before, long second, long value) {
+    return new Known(
+        second,
+        value,
+        before == null ? 0 : (double) (value - before.value()) / (second - before.second()));
+  }
+
+  /** In the latest sample. */
+  private long latestValue(String name) {
+    Known known = latest.get(name);
+    return known == null || known.second() != last ? UNKNOWN : known.value();
+  }
+
   private static long[][] newRing() {
-    return new long[][] {new long[SIZES[0]], new long[SIZES[1]], new long[SIZES[2]]};
+    long[][] ring = {new long[SIZES[0]], new long[SIZES[1]], new long[SIZES[2]]};
+    Stream.of(ring).forEach(samples -> Arrays.fill(samples, UNKNOWN));
+    return ring;
   }
 
   private static int index(int i, long second) {
@@ -67,7 +97,12 @@ final class Series {
   }
 
   private static long between(long from, long to, long part, long whole) {
-    return from + Math.round((to - from) * ((double) part / whole));
+    if (part == whole) {
+      return to;
+    }
+    return from == UNKNOWN || to == UNKNOWN
+        ? UNKNOWN
+        : from + Math.round((to - from) * ((double) part / whole));
   }
 
   /** The time of the latest sample; 0 without one. */
@@ -86,22 +121,25 @@ final class Series {
       long end = start + STEPS[i];
       if (start > last - (long) STEPS[i] * SIZES[i]) {
         long value = ring[i][index(i, start)];
-        return start == second
-            ? value
-            : between(
-                value,
-                end > last ? latest.getOrDefault(name, value) : ring[i][index(i, end)],
-                second - start,
-                Math.min(end, last) - start);
+        if (start != second) {
+          long next = end > last ? latestValue(name) : ring[i][index(i, end)];
+          value = between(value, next, second - start, Math.min(end, last) - start);
+        }
+        return value == UNKNOWN ? null : value;
       }
     }
     return null;
   }
 
-  /** The change per second between the last two samples. */
-  synchronized double perSecond(String name) {
-    Long value = at(name, last);
-    Long before = at(name, last - STEP);
-    return value == null || before == null ? 0 : (double) (value - before) / STEP;
+  /**
+   * The change per second between the last two samples that have the figure. It is 0 until there
+   * are two, as in RabbitMQ, and null if the latest sample has lost the figure.
+   */
+  synchronized @Nullable Double perSecond(String name) {
+    Known known = latest.get(name);
+    if (known == null) {
+      return 0.0;
+    }
+    return known.second() == last ? known.perSecond() : null;
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.admin.http;
 
+import io.quorate.admin.Json;
 import io.quorate.admin.service.QueueStatsCollector;
 import io.quorate.admin.service.Rate;
 import io.quorate.admin.service.Services;
@@ -10,34 +11,34 @@ import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The messages in the queues of a virtual host, and what its clients have done with messages. */
-record VhostFigures(
-    long messages,
-    Rate messagesDetails,
-    long messagesReady,
-    Rate messagesReadyDetails,
-    long messagesUnacknowledged,
-    Rate messagesUnacknowledgedDetails,
-    Map<String, Object> messageStats) {
+/**
+ * The messages in the queues of a virtual host, and what its clients have done with messages.
+ *
+ * @param lengths null if the leader of one of its queues does not reply
+ */
+record VhostFigures(@Json.Inline @Nullable Lengths lengths, Map<String, Object> messageStats) {
 
-  private record Lengths(
-      QueueStats.Traffic all, QueueStats.Traffic ready, QueueStats.Traffic unacked) {
-    static final Lengths NONE =
-        new Lengths(QueueStats.Traffic.NONE, QueueStats.Traffic.NONE, QueueStats.Traffic.NONE);
+  record Lengths(
+      long messages,
+      Rate messagesDetails,
+      long messagesReady,
+      Rate messagesReadyDetails,
+      long messagesUnacknowledged,
+      Rate messagesUnacknowledgedDetails) {
 
-    static Lengths of(QueueStats stats) {
+    static Lengths of(QueueTotals totals) {
       return new Lengths(
-          new QueueStats.Traffic(stats.messages(), stats.messagesPerSecond()),
-          new QueueStats.Traffic(stats.ready(), stats.readyPerSecond()),
-          new QueueStats.Traffic(stats.unacked(), stats.unackedPerSecond()));
-    }
-
-    Lengths plus(Lengths other) {
-      return new Lengths(all.plus(other.all), ready.plus(other.ready), unacked.plus(other.unacked));
+          totals.all().total(),
+          Rate.of(totals.all().perSecond()),
+          totals.ready().total(),
+          Rate.of(totals.ready().perSecond()),
+          totals.unacked().total(),
+          Rate.of(totals.unacked().perSecond()));
     }
   }
 
@@ -54,7 +55,7 @@ record VhostFigures(
         call.catalog().countedQueues().stream()
             .filter(queue -> call.isAbout(queue.vhost()))
             .toList();
-    Map<String, Lengths> lengths = new HashMap<>();
+    Map<String, Optional<QueueTotals>> lengths = new HashMap<>();
     CompletableFuture<?> last = CompletableFuture.completedFuture(null);
     for (int from = 0; from < queues.size(); from += PART) {
       List<QueueDefinition> part = queues.subList(from, Math.min(queues.size(), from + PART));
@@ -64,28 +65,24 @@ record VhostFigures(
     }
     return last.thenCombine(
         Traffic.ofVhosts(services.reports(), call.gathering()),
-        (done, traffic) -> name -> of(lengths.getOrDefault(name, Lengths.NONE), traffic.of(name)));
+        (done, traffic) ->
+            name -> of(lengths.getOrDefault(name, QueueTotals.OF_NO_QUEUE), traffic.of(name)));
   }
 
-  private static void add(List<QueueStatsCollector.Figures> queues, Map<String, Lengths> lengths) {
+  private static void add(
+      List<QueueStatsCollector.Figures> queues, Map<String, Optional<QueueTotals>> lengths) {
     for (QueueStatsCollector.Figures one : queues) {
-      if (one.stats() != null) {
-        lengths.merge(one.queue().vhost(), Lengths.of(one.stats()), Lengths::plus);
-      }
+      lengths.merge(one.queue().vhost(), QueueTotals.of(one), QueueTotals::sum);
     }
   }
 
-  private static VhostFigures of(Lengths lengths, Map<String, QueueStats.Traffic> counted) {
+  private static VhostFigures of(
+      Optional<QueueTotals> totals, Map<String, QueueStats.Traffic> counted) {
     Map<String, QueueStats.Traffic> traffic = new HashMap<>(counted);
     MessageCounts.OF_VHOSTS.forEach(
         event -> traffic.putIfAbsent(event.label(), QueueStats.Traffic.NONE));
     return new VhostFigures(
-        lengths.all().total(),
-        Rate.of(lengths.all().perSecond()),
-        lengths.ready().total(),
-        Rate.of(lengths.ready().perSecond()),
-        lengths.unacked().total(),
-        Rate.of(lengths.unacked().perSecond()),
+        totals.map(Lengths::of).orElse(null),
         Traffic.describe(Traffic.withDeliverGet(traffic, QueueStats.Traffic::plus)));
   }
 }

@@ -33,10 +33,11 @@ public final class Undo {
 
   /** What to expect if the messages of a queue are removed. */
   public static UndoOffer ofPlan(Broker broker, QueueDefinition queue, @Nullable QueueStats stats) {
-    if (stats == null || stats.messages() == 0) {
-      return NEEDLESS;
+    if (stats == null) { // it may have messages
+      String obstacle = broker.trash().whyNotKept(queue);
+      return obstacle == null ? NEEDLESS : impossible(obstacle);
     }
-    return foresee(broker.trash(), queue, sizeOf(queue, stats));
+    return stats.messages() == 0 ? NEEDLESS : foresee(broker.trash(), queue, sizeOf(queue, stats));
   }
 
   private static UndoOffer foresee(Trash trash, QueueDefinition queue, Trash.Size size) {
@@ -171,12 +172,12 @@ public final class Undo {
     String obstacle = "";
     for (QueueStatsCollector.Figures one : queues) {
       QueueStats stats = one.stats();
-      if (stats != null && stats.messages() > 0) {
+      if (stats == null || stats.messages() > 0) {
         String reason = trash.whyNotKept(one.queue());
-        if (reason == null) {
-          sizes.add(sizeOf(one.queue(), stats));
-        } else {
+        if (reason != null) {
           obstacle = reason;
+        } else if (stats != null) {
+          sizes.add(sizeOf(one.queue(), stats));
         }
       }
     }

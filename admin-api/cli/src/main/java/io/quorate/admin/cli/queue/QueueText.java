@@ -39,7 +39,8 @@ final class QueueText {
         .right("LEADER", queue -> queue.hasLeader() ? queue.getLeader() : "none");
   }
 
-  private static Function<Queue, Object> stats(Function<QueueStats, Object> cell) {
+  /** A column with a dash for each queue whose leader did not reply. */
+  static Function<Queue, Object> stats(Function<QueueStats, Object> cell) {
     return queue -> queue.hasStats() ? cell.apply(queue.getStats()) : "-";
   }
 
@@ -102,6 +103,8 @@ final class QueueText {
       out.println("Consumers: " + queue.getStats().getConsumers());
       out.println("Bytes:     " + queue.getStats().getBytes());
       printDropped(queue.getStats(), out);
+    } else {
+      out.println("Counts:    unknown");
     }
     if (queue.hasShard()) {
       out.println(
@@ -157,14 +160,16 @@ final class QueueText {
     dropped.put("over the length limit", stats.getOverLength());
     dropped.put("over the delivery limit", stats.getOverDeliveryLimit());
     dropped.put("replaced", stats.getReplaced());
-    dropped.put("refused", stats.getRefused());
     dropped.values().removeIf(count -> count == 0);
     if (!dropped.isEmpty()) {
       out.println(
-          "Not kept:  "
+          "Removed:   "
               + dropped.entrySet().stream()
                   .map(entry -> entry.getValue() + " " + entry.getKey())
-                  .collect(Collectors.joining(", ")));
+                  .collect(Collectors.joining(", ", "", " (the trash may have them)")));
+    }
+    if (stats.getRefused() > 0) {
+      out.println("Refused:   " + stats.getRefused());
     }
     if (stats.getDeadLettered() > 0) {
       out.println(

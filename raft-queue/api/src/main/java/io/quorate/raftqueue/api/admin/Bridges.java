@@ -107,5 +107,11 @@ public interface Bridges {
       long remaining,
       long idleMs,
       boolean isExactlyOnce,
-      Map<String, String> details) {}
+      Map<String, String> details) {
+
+    /** Whether its counts mean anything: only the node that runs it knows them. */
+    public boolean hasFigures() {
+      return node != 0;
+    }
+  }
 }
