@@ -166,6 +166,7 @@ export interface Rate {
   samples?: { sample: number; timestamp: number }[]
 }
 
+/** It has no figures while its leader does not reply. */
 export interface Queue {
   name: string
   vhost: string
@@ -176,25 +177,25 @@ export interface Queue {
   arguments: Record<string, unknown>
   node: string
   state: string
-  consumers: number
+  consumers?: number
   /** Why its messages stay, or are not kept; empty without a problem. */
   problem: string
   problem_severity?: Severity
   /** Only in the reply about one queue. Without a policy, the key is an argument. */
   settings_without_effect?: { key: string; policy?: string; reason: string }[]
-  messages: number
-  messages_details: Rate
-  messages_ready: number
-  messages_ready_details: Rate
-  messages_unacknowledged: number
-  messages_unacknowledged_details: Rate
-  message_bytes: number
+  messages?: number
+  messages_details?: Rate
+  messages_ready?: number
+  messages_ready_details?: Rate
+  messages_unacknowledged?: number
+  messages_unacknowledged_details?: Rate
+  message_bytes?: number
   oldest_message_seconds?: number
   /** The last bucket has no maximum. */
   time_in_queue?: { max_seconds?: number; messages: number }[]
-  message_stats: { publish_details: Rate; deliver_get_details: Rate; ack_details: Rate }
+  message_stats?: { publish_details: Rate; deliver_get_details: Rate; ack_details: Rate }
   /** Since the queue was declared. */
-  dropped: { expired: number; over_length: number; over_delivery_limit: number; refused: number; dead_lettered: number }
+  dropped?: { expired: number; over_length: number; over_delivery_limit: number; refused: number; dead_lettered: number }
   policy?: string
   operator_policy?: string
   effective_policy_definition: Record<string, unknown>
@@ -217,8 +218,8 @@ export interface Overview {
   cluster_name: string
   node: string
   quorate_version: string
-  object_totals: { connections: number; channels: number; consumers: number; queues: number; exchanges: number }
-  queue_totals: { messages_ready: number; messages_unacknowledged: number }
+  object_totals: { connections: number; channels: number; consumers?: number; queues: number; exchanges: number }
+  queue_totals: { messages_ready?: number; messages_unacknowledged?: number }
   message_stats: Record<string, any>
 }
 

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { type Me, type Queue, call, hasTag, path, useFigures } from './api'
-import { count, parseSettings, plural } from './format'
+import { ifKnown, parseSettings, plural } from './format'
 import { Migration } from './migration'
 import { Choice, Dialog, Form, Lines, Problem, Question, Section, Table, Text } from './parts'
 import { nameOf } from './queues'
@@ -83,7 +83,7 @@ export function Move({ queue, onClose }: { queue: Queue; onClose: () => void }) 
       {isStarted ? (
         <p role="status">The messages are on their way to <a href={link('queues', queue.vhost, to)}>{to}</a>. Until the last one is there, <a href={link('bridges')}>Bridges</a> shows the shovel that moves them.</p>
       ) : (
-        <Form action={move} submit={`Move ${queue.state === 'down' ? 'all messages' : plural(queue.messages_ready, 'message')}`} onCancel={onClose}>
+        <Form action={move} submit={`Move ${queue.messages_ready === undefined ? 'all messages' : plural(queue.messages_ready, 'message')}`} onCancel={onClose}>
           <Text label="To the queue" value={to} onValue={setTo} hint="No message is lost or doubled. Unacknowledged messages stay." required />
         </Form>
       )}
@@ -124,8 +124,8 @@ function Shovels({ mayEdit }: { mayEdit: boolean }) {
           { name: 'Name', cell: (one) => <Name name={nameOf(one)} reason={one.reason ?? (one.no_route && `No queue takes messages for ${one.no_route}.`)} /> },
           { name: 'From', wide: true, cell: (one) => <End name={one.src_queue ?? one.src_exchange ?? one.src_address} uri={one.src_uri} /> },
           { name: 'To', wide: true, cell: (one) => <End name={one.dest_queue ?? one.dest_exchange ?? one.dest_address} uri={one.dest_uri} /> },
-          { name: 'Forwarded', number: true, wide: true, cell: (one) => count(one.forwarded ?? 0) },
-          { name: 'Unroutable', number: true, wide: true, cell: (one) => count(one.unroutable ?? 0) },
+          { name: 'Forwarded', number: true, wide: true, cell: (one) => ifKnown(one.forwarded) },
+          { name: 'Unroutable', number: true, wide: true, cell: (one) => ifKnown(one.unroutable) },
           { name: 'State', cell: (one) => <State state={one.blocked_status ?? one.state} /> },
           ...(mayEdit ? [{ name: '', cell: actions }] : []),
         ]}

@@ -3,8 +3,8 @@ const oneDigit = new Intl.NumberFormat('en', { maximumFractionDigits: 1 })
 
 export const count = (n: number) => whole.format(n)
 
-/** The API has zeros for a queue whose leader did not reply. */
-export const ifKnown = (queue: { state: string }, figure: string) => (queue.state === 'down' ? 'unknown' : figure)
+/** The API leaves out a figure that it does not know. */
+export const ifKnown = (figure: number | undefined, format: (n: number) => string = count) => (figure === undefined ? 'unknown' : format(figure))
 
 export const rate = (perSecond: number) =>
   perSecond === 0 ? '0/s' : (Math.abs(perSecond) >= 10 ? whole.format(Math.round(perSecond)) : oneDigit.format(perSecond)) + '/s'

@@ -53,7 +53,7 @@ const PHASES: Record<string, string> = {
   aborted: 'The migration is aborted.',
 }
 
-const both = (side: Side) => `${count(side.messages)} / ${count(side.consumers)}`
+const both = (side: Side) => `${ifKnown(side.messages)} / ${ifKnown(side.consumers)}`
 
 /** What is still at RabbitMQ, and what is here. Shows nothing without a migration. */
 export function Migration() {

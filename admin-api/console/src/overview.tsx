@@ -1,6 +1,6 @@
 import { type ClusterHealth, type Me, type Overview as Totals, type Page, type Queue, hasTag, query, useFigures } from './api'
 import { Concerns, HealthLine, Notices, clusterConcerns, worstFirst } from './concerns'
-import { count, rate } from './format'
+import { count, ifKnown, rate } from './format'
 import { Chart, Figure, Problem, Section, rateRows, rows, useRange } from './parts'
 import { FindQueue, nameOf } from './queues'
 import { link } from './route'
@@ -17,8 +17,8 @@ export function Overview({ me }: { me: Me }) {
   const troubled = useFigures<Page<Queue>>(WITH_PROBLEM, 15_000)
   const messages = totals.value?.message_stats as Record<string, any>
   const queueTotals = totals.value?.queue_totals as Record<string, any>
-  const published = messages?.publish_details?.rate ?? 0
-  const delivered = messages?.deliver_get_details?.rate ?? 0
+  const published = messages?.publish_details?.rate
+  const delivered = messages?.deliver_get_details?.rate
   const ofQueues = (troubled.value?.items ?? []).map((queue) => ({ severity: queue.problem_severity ?? 'warning', text: queue.problem, href: link('queues', queue.vhost, queue.name), link: nameOf(queue) }))
   const found = worstFirst([...clusterConcerns(cluster.value), ...ofQueues])
   const shown = found.slice(0, 10)
@@ -34,10 +34,10 @@ export function Overview({ me }: { me: Me }) {
       <Problem error={totals.error ?? cluster.error ?? troubled.error} />
       {totals.value && (
         <dl class="figures">
-          {seesAll && <Figure name="Published" value={rate(published)} />}
-          {seesAll && <Figure name="Delivered" value={rate(delivered)} />}
-          <Figure name="Ready" value={count(totals.value.queue_totals.messages_ready)} />
-          <Figure name="Unacknowledged" value={count(totals.value.queue_totals.messages_unacknowledged)} />
+          {seesAll && <Figure name="Published" value={ifKnown(published, rate)} />}
+          {seesAll && <Figure name="Delivered" value={ifKnown(delivered, rate)} />}
+          <Figure name="Ready" value={ifKnown(totals.value.queue_totals.messages_ready)} />
+          <Figure name="Unacknowledged" value={ifKnown(totals.value.queue_totals.messages_unacknowledged)} />
           <Figure name="Queues" value={<a href="#/queues">{count(totals.value.object_totals.queues)}</a>} />
           {seesAll && <Figure name="Connections" value={<a href="#/connections">{count(totals.value.object_totals.connections)}</a>} />}
         </dl>

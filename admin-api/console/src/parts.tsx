@@ -37,8 +37,8 @@ export const Scrolling = ({ label, children }: { label: string; children: Compon
 const MIN_TREND = 0.5
 
 /** What "messages" means for a person who waits: "grows 12/s", "empty in 3 min". */
-export function trend(messages: number, perSecond: number) {
-  if (messages === 0 || Math.abs(perSecond) < MIN_TREND) {
+export function trend(messages?: number, perSecond?: number) {
+  if (!messages || perSecond === undefined || Math.abs(perSecond) < MIN_TREND) {
     return ''
   }
   return perSecond > 0 ? `grows ${rate(perSecond)}` : `empty in ${duration(messages / -perSecond)}`
@@ -206,7 +206,7 @@ export function useRange(): Range {
 }
 
 /** Rows for a chart, oldest first: the second, then the value of each figure. */
-export function rows(figures: Rate[]): number[][] {
+export function rows(figures: (Rate | undefined)[]): number[][] {
   const found = new Map<number, number[]>()
   figures.forEach((figure, i) =>
     figure?.samples?.forEach(({ sample, timestamp }) => {
@@ -218,7 +218,7 @@ export function rows(figures: Rate[]): number[][] {
 }
 
 /** The same for figures that count up: what each gains in a second. */
-export function rateRows(figures: Rate[]): number[][] {
+export function rateRows(figures: (Rate | undefined)[]): number[][] {
   const totals = rows(figures)
   return totals.slice(1).map((row, i) => row.map((value, column) => (column === 0 ? value : Math.max(0, (value - totals[i][column]) / (row[0] - totals[i][0])))))
 }

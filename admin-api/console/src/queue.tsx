@@ -43,19 +43,20 @@ function settings(queue: QueueFigures) {
 /** The steps that change messages for consumers: an argument comes before a policy. */
 const transformation = (queue?: QueueFigures) => String(queue?.arguments['x-transform'] ?? queue?.effective_policy_definition.transform ?? '')
 
-const REASONS: [keyof QueueFigures['dropped'], string][] = [
+type Removed = NonNullable<QueueFigures['dropped']>
+
+const REASONS: [keyof Removed, string][] = [
   ['expired', 'expired'],
   ['over_length', 'over the length limit'],
   ['over_delivery_limit', 'over the delivery limit'],
-  ['refused', 'refused'],
 ]
 
-/** Messages that the queue did not keep, and the reasons. */
-function Dropped({ dropped }: { dropped: QueueFigures['dropped'] }) {
+/** Messages that the rules of the queue have removed, and the reasons. The trash may have them. */
+function Dropped({ dropped }: { dropped: Removed }) {
   const reasons = REASONS.filter(([key]) => dropped[key] > 0)
   const all = reasons.reduce((sum, [key]) => sum + dropped[key], 0)
   const note = reasons.length === 1 ? reasons[0][1] : reasons.map(([key, reason]) => `${count(dropped[key])} ${reason}`).join(', ')
-  return all > 0 ? <Figure name="Not kept" value={count(all)} note={note} /> : null
+  return all > 0 ? <Figure name="Removed" value={count(all)} note={note} /> : null
 }
 
 function Bindings({ vhost, name }: { vhost: string; name: string }) {
@@ -142,14 +143,15 @@ export function Queue({ vhost, name, view, me }: { vhost: string; name: string; 
       {isStream && <StreamFigures stream={value} />}
       {value && !isStream && (
         <dl class="figures">
-          <Figure name="Ready" value={ifKnown(value, count(value.messages_ready))} note={trend(value.messages_ready, value.messages_ready_details.rate)} />
-          <Figure name="Unacknowledged" value={ifKnown(value, count(value.messages_unacknowledged))} />
+          <Figure name="Ready" value={ifKnown(value.messages_ready)} note={trend(value.messages_ready, value.messages_ready_details?.rate)} />
+          <Figure name="Unacknowledged" value={ifKnown(value.messages_unacknowledged)} />
           <Figure name="Oldest" value={value.oldest_message_seconds === undefined ? '–' : duration(value.oldest_message_seconds)} />
-          <Figure name="In" value={rate(stats!.publish_details.rate)} />
-          <Figure name="Out" value={rate(stats!.deliver_get_details.rate)} />
-          <Figure name="Consumers" value={ifKnown(value, count(value.consumers))} />
-          <Figure name="Size" value={ifKnown(value, bytes(value.message_bytes))} />
-          <Dropped dropped={value.dropped} />
+          <Figure name="In" value={ifKnown(stats?.publish_details.rate, rate)} />
+          <Figure name="Out" value={ifKnown(stats?.deliver_get_details.rate, rate)} />
+          <Figure name="Consumers" value={ifKnown(value.consumers)} />
+          <Figure name="Size" value={ifKnown(value.message_bytes, bytes)} />
+          {value.dropped && <Dropped dropped={value.dropped} />}
+          {value.dropped && value.dropped.refused > 0 && <Figure name="Refused" value={count(value.dropped.refused)} />}
         </dl>
       )}
       <ul class="tabs" aria-label="Parts of the queue">
@@ -185,7 +187,7 @@ export function Queue({ vhost, name, view, me }: { vhost: string; name: string; 
           <Section title="Messages" actions={range.buttons}>
             <div class="charts">
               <Chart title="In the queue" names={['ready', 'unacked']} samples={rows([value.messages_ready_details, value.messages_unacknowledged_details])} age={range.age} format={(n) => count(Math.round(n))} />
-              <Chart title="Per second" names={['in', 'out']} samples={rateRows([stats!.publish_details, stats!.deliver_get_details])} age={range.age} format={(n) => count(Math.round(n))} />
+              <Chart title="Per second" names={['in', 'out']} samples={rateRows([stats?.publish_details, stats?.deliver_get_details])} age={range.age} format={(n) => count(Math.round(n))} />
             </div>
           </Section>
           <TimeInQueue buckets={value.time_in_queue} />

@@ -61,9 +61,9 @@ export function Removal({ kind, queues, onClose }: { kind: 'purge' | 'delete'; q
     const found: Queue[] = []
     forEach(queues, nameOf, async (queue) => found.push(await get<Queue>(addressOf(queue.vhost) + '/' + path(queue.name)))).then(() => setCurrent(found), setError)
   }, [])
-  const lost = (current ?? []).reduce((sum, queue) => sum + (isPurge ? queue.messages_ready : queue.messages), 0)
-  const isUnknown = current?.some((queue) => queue.state === 'down')
-  const consumers = (current ?? []).reduce((sum, queue) => sum + queue.consumers, 0)
+  const lost = (current ?? []).reduce((sum, queue) => sum + ((isPurge ? queue.messages_ready : queue.messages) ?? 0), 0)
+  const isUnknown = current?.some((queue) => queue.messages === undefined)
+  const consumers = (current ?? []).reduce((sum, queue) => sum + (queue.consumers ?? 0), 0)
   const run = async () => {
     const removed: Removed[] = []
     await forEach(queues, nameOf, async (queue) => removed.push(await call<Removed>('DELETE', `queues/${path(queue.vhost, queue.name)}${isPurge ? '/contents' : ''}?offer-undo=true`)))
@@ -79,7 +79,7 @@ export function Removal({ kind, queues, onClose }: { kind: 'purge' | 'delete'; q
         <>
           <p>
             {isUnknown ? <><strong>An unknown number of messages</strong> is removed: a leader did not reply.</> : lost === 0 ? 'No message is lost.' : <><strong>{plural(lost, 'message')}</strong> {lost === 1 ? 'is' : 'are'} removed.</>}
-            {!isPurge && consumers > 0 && ` ${plural(consumers, 'consumer')} ${consumers === 1 ? 'is' : 'are'} cancelled.`}
+            {!isPurge && !isUnknown && consumers > 0 && ` ${plural(consumers, 'consumer')} ${consumers === 1 ? 'is' : 'are'} cancelled.`}
             {isPurge && ' Unacknowledged messages stay.'}
           </p>
           <Form action={run} danger submit={isPurge ? `Purge ${isUnknown ? 'all messages' : plural(lost, 'message')}` : `Delete ${plural(queues.length, 'queue')}`} onCancel={() => onClose(false)} />
@@ -131,13 +131,13 @@ export function Queues() {
     ...(vhosts.length > 1 ? [{ name: 'Virtual host', width: '11%', wide: true, cell: (queue: Queue) => queue.vhost }] : []),
     { name: 'Type', width: '68px', sort: 'type', wide: 'widest', cell: (queue) => queue.type },
     { name: 'Policy', width: '96px', sort: 'policy', wide: 'widest', cell: (queue) => [queue.policy, queue.operator_policy].filter(Boolean).join(', ') },
-    { name: 'Ready', sort: 'messages_ready', number: true, cell: (queue) => ifKnown(queue, count(queue.messages_ready)) },
-    { name: 'Unacked', sort: 'messages_unacknowledged', number: true, cell: (queue) => ifKnown(queue, count(queue.messages_unacknowledged)) },
+    { name: 'Ready', sort: 'messages_ready', number: true, cell: (queue) => ifKnown(queue.messages_ready) },
+    { name: 'Unacked', sort: 'messages_unacknowledged', number: true, cell: (queue) => ifKnown(queue.messages_unacknowledged) },
     { name: 'Oldest', sort: 'oldest_message_seconds', number: true, wide: 'widest', cell: (queue) => (queue.oldest_message_seconds === undefined ? '–' : duration(queue.oldest_message_seconds)) },
-    { name: 'In', sort: 'message_stats.publish_details.rate', number: true, wide: true, cell: (queue) => rate(queue.message_stats.publish_details.rate) },
-    { name: 'Out', sort: 'message_stats.deliver_get_details.rate', number: true, wide: true, cell: (queue) => rate(queue.message_stats.deliver_get_details.rate) },
-    { name: 'Consumers', width: '104px', sort: 'consumers', number: true, wide: true, cell: (queue) => (queue.consumers === 0 && queue.messages_ready > 0 && queue.problem ? <strong class="warning">0</strong> : ifKnown(queue, count(queue.consumers))) },
-    { name: 'Trend', width: '160px', sort: 'messages_details.rate', wide: 'wider', cell: (queue) => <><Spark values={rows([queue.messages_details]).map((row) => row[1])} /> {queue.state === 'down' ? <strong class="warning">no leader</strong> : queue.state === 'paused' ? <strong class="warning">paused</strong> : queue.type === 'stream' ? 'stream' : trend(queue.messages_ready, queue.messages_ready_details.rate)}</> },
+    { name: 'In', sort: 'message_stats.publish_details.rate', number: true, wide: true, cell: (queue) => ifKnown(queue.message_stats?.publish_details.rate, rate) },
+    { name: 'Out', sort: 'message_stats.deliver_get_details.rate', number: true, wide: true, cell: (queue) => ifKnown(queue.message_stats?.deliver_get_details.rate, rate) },
+    { name: 'Consumers', width: '104px', sort: 'consumers', number: true, wide: true, cell: (queue) => (queue.consumers === 0 && queue.messages_ready !== 0 && queue.problem ? <strong class="warning">0</strong> : ifKnown(queue.consumers)) },
+    { name: 'Trend', width: '160px', sort: 'messages_details.rate', wide: 'wider', cell: (queue) => <><Spark values={rows([queue.messages_details]).map((row) => row[1])} /> {queue.state === 'down' ? <strong class="warning">no leader</strong> : queue.state === 'paused' ? <strong class="warning">paused</strong> : queue.type === 'stream' ? 'stream' : trend(queue.messages_ready, queue.messages_ready_details?.rate)}</> },
   ]
   const close = (isDone: boolean) => {
     setDialog(undefined)

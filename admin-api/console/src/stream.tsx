@@ -15,14 +15,14 @@ export const lag = ({ first_offset = 0, next_offset }: Queue, offset?: number) =
 
 /** The figures of a stream, whose messages stay after they were read. */
 export function StreamFigures({ stream }: { stream: Queue }) {
-  const isKnown = stream.messages > 0 && stream.next_offset !== undefined
+  const isKnown = stream.messages !== 0 && stream.next_offset !== undefined
   return (
     <dl class="figures">
-      <Figure name="Messages" value={ifKnown(stream, count(stream.messages))} note={isKnown && `since ${moment(stream.first_appended_at! / 1000)}`} />
+      <Figure name="Messages" value={ifKnown(stream.messages)} note={isKnown && `since ${moment(stream.first_appended_at! / 1000)}`} />
       <Figure name="Last offset" value={isKnown ? count(stream.next_offset! - 1) : '–'} note={isKnown && `first ${count(stream.first_offset!)}`} />
-      <Figure name="In" value={rate(stream.message_stats.publish_details.rate)} />
-      <Figure name="Consumers" value={ifKnown(stream, count(stream.consumers))} />
-      <Figure name="Size" value={ifKnown(stream, bytes(stream.message_bytes))} />
+      <Figure name="In" value={ifKnown(stream.message_stats?.publish_details.rate, rate)} />
+      <Figure name="Consumers" value={ifKnown(stream.consumers)} />
+      <Figure name="Size" value={ifKnown(stream.message_bytes, bytes)} />
     </dl>
   )
 }

@@ -374,7 +374,8 @@ const isOfQueues = (url) => url.pathname === '/api/queues' || url.pathname === `
 await page.route(isOfQueues, async (route) => {
   const json = await (await route.fetch()).json()
   for (const one of json.items ?? [json]) {
-    Object.assign(one, { state: 'down', messages_ready: 0 }) // as the API reports such a queue
+    one.state = 'down' // as the API reports such a queue
+    Object.keys(one).filter((field) => /^(message|consumer|memory|dropped)/.test(field)).forEach((field) => delete one[field])
   }
   await route.fulfill({ json })
 })

@@ -57,7 +57,8 @@ final class EachQueueMetrics {
   /** Queues in one request to a shard, and in one part of the text. */
   private static final int PART = 500;
 
-  /** Health checks wait behind a scrape, so a slow shard is reported with its last figures. */
+  /** Health checks wait behind a scrape, so a slow shard is reported with its last figures,
+   * until its reading fails. */
   private static final long PATIENCE_MS = 1_000;
 
   private static final long REPLY_SECONDS = 10;
@@ -115,7 +116,7 @@ final class EachQueueMetrics {
     readNanos = System.nanoTime();
     Set<Integer> led = QueueMetrics.ledShards(broker, status);
     readings.values().removeIf(CompletableFuture::isDone);
-    led.forEach(shard -> readings.computeIfAbsent(shard, idle -> read(shard, 0)));
+    led.forEach(shard -> readings.computeIfAbsent(shard, idle -> readOrForget(shard)));
     CompletableFuture.allOf(readings.values().toArray(CompletableFuture<?>[]::new))
         .handle((done, failure) -> true)
         .completeOnTimeout(false, PATIENCE_MS, TimeUnit.MILLISECONDS)
@@ -126,6 +127,16 @@ final class EachQueueMetrics {
   private boolean isLed(QueueDefinition queue, Set<Integer> shards) {
     QueueDefinition latest = broker.catalog().queue(queue.vhost(), queue.name());
     return latest != null && shards.contains(latest.ref().shard());
+  }
+
+  private CompletableFuture<Void> readOrForget(int shard) {
+    return read(shard, 0)
+        .whenCompleteAsync(
+            (done, failure) -> {
+              if (failure != null) {
+                table.keySet().removeIf(queue -> isLed(queue, Set.of(shard)));
+              }
+            });
   }
 
   /** Reads the queues of a shard that come after an id, one part at a time. */

@@ -1,5 +1,6 @@
 package io.quorate.node.metrics;
 
+import org.jspecify.annotations.Nullable;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
@@ -79,7 +80,9 @@ public final class QueueMetrics implements AutoCloseable {
           "replaced", stats -> stats.dropped().replaced(),
           "refused", stats -> stats.dropped().refused());
 
-  private volatile QueueStats totals = QueueStats.EMPTY;
+  /** Null if one of the shards has failed to reply. */
+  private volatile @Nullable QueueStats totals = QueueStats.EMPTY;
+
   private volatile int queues;
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("queue-metrics"));
@@ -133,16 +136,22 @@ public final class QueueMetrics implements AutoCloseable {
         false,
         stats -> stats.ages().oldestMs() / 1000.0);
     registry.getPrometheusRegistry().register(times);
-    dropped = gauge("dropped", "Messages that the queue did not keep, by reason");
+    dropped = gauge("dropped", "Messages that the queue has removed or refused, by reason");
     problems = gauge("problem", "1 while the queue has a problem of this kind");
-    total("queues", "Queues that this node leads", m -> m.queues);
-    total("messages.ready", "Ready messages in these queues", m -> m.totals.ready());
-    total("messages.unacked", "Unacknowledged messages in these queues", m -> m.totals.unacked());
-    total("queues.consumers", "Their consumers", m -> m.totals.consumers());
+    Gauge.builder("quorate.queues", this, m -> m.queues).description("Queues that this node leads").register(registry);
+    total("messages.ready", "Ready messages in these queues", QueueStats::ready);
+    total("messages.unacked", "Unacknowledged messages in these queues", QueueStats::unacked);
+    total("queues.consumers", "Their consumers", QueueStats::consumers);
     timer.scheduleWithFixedDelay(this::safeRound, 0, interval.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  private void total(String name, String description, ToDoubleFunction<QueueMetrics> value) {
+  /** Prometheus takes NaN for unknown, also in a sum over the nodes. */
+  private void total(String name, String description, ToDoubleFunction<QueueStats> figure) {
+    ToDoubleFunction<QueueMetrics> value =
+        metrics -> {
+          QueueStats known = metrics.totals;
+          return known == null ? Double.NaN : figure.applyAsDouble(known);
+        };
     Gauge.builder("quorate." + name, this, value).description(description).register(registry);
   }
 
@@ -244,9 +253,9 @@ public final class QueueMetrics implements AutoCloseable {
   private void readTotals(Set<Integer> shards) {
     List<CompletableFuture<QueueStats>> replies = shards.stream().map(broker::totals).toList();
     CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
-        .thenAccept(
-            done ->
-                totals = QueueStats.totals(replies.stream().map(CompletableFuture::join).toList()));
+        .whenComplete(
+            (done, failure) ->
+                totals = failure != null ? null : QueueStats.totals(replies.stream().map(CompletableFuture::join).toList()));
   }
 
   private List<QueueDefinition> candidates(Set<Integer> led) {
