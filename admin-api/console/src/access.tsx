@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { type Page, call, get, path, query, useFigures } from './api'
-import { bytes, count, plural } from './format'
+import { bytes, count, ifKnown, plural } from './format'
 import { Choice, Dialog, Form, Problem, Question, Section, Table, Text } from './parts'
 import { offerUndo } from './undo'
 
@@ -116,7 +116,7 @@ function QuotaEditor({ vhost, onClose }: { vhost: Vhost; onClose: () => void }) 
   )
 }
 
-const quotaText = ({ max_bytes, used_bytes }: Vhost) => (max_bytes === undefined ? 'none' : `${bytes(used_bytes ?? 0)} of ${bytes(max_bytes)}`)
+const quotaText = ({ max_bytes, used_bytes }: Vhost) => (max_bytes === undefined ? 'none' : `${ifKnown(used_bytes, bytes)} of ${bytes(max_bytes)}`)
 
 function VhostDeletion({ vhost, onClose }: { vhost: string; onClose: () => void }) {
   const queues = useFigures<Page<unknown>>(`queues/${path(vhost)}?page=1&page_size=1&columns=name`).value

@@ -1,12 +1,12 @@
-import { count, moment } from './format'
+import { count, ifKnown, moment } from './format'
 import { useFigures } from './api'
 import { Figure, Problem, Section, Table } from './parts'
 import { nameOf } from './queues'
 import { link } from './route'
 
 interface Side {
-  messages: number
-  consumers: number
+  messages?: number
+  consumers?: number
   connections?: number
 }
 
@@ -14,7 +14,7 @@ interface MovingQueue {
   vhost: string
   name: string
   direction: string
-  moved: number
+  moved?: number
   rabbitmq: Side
   quorate: Side
   problem?: string
@@ -61,7 +61,7 @@ export function Migration() {
   if (!value || error?.status === 404) {
     return error?.status === 404 ? null : <Problem error={error} />
   }
-  const left = (name: string, key: keyof Side) => <Figure name={`${name} at RabbitMQ`} value={count(value.rabbitmq[key] ?? 0)} note={`${count(value.quorate[key] ?? 0)} here`} />
+  const left = (name: string, key: keyof Side) => <Figure name={`${name} at RabbitMQ`} value={ifKnown(value.rabbitmq[key])} note={`${ifKnown(value.quorate[key])} here`} />
   return (
     <Section title="Migration">
       <Problem error={error} />
@@ -69,11 +69,13 @@ export function Migration() {
         From {value.source}, since {moment(value.started_at / 1000)}. {PHASES[value.phase] ?? value.phase}
       </p>
       {value.problems.length > 0 && <ul class="concerns">{value.problems.map((one) => <li key={one}>{one}</li>)}</ul>}
-      <dl class="figures">
-        {left('Connections', 'connections')}
-        {left('Consumers', 'consumers')}
-        {left('Messages', 'messages')}
-      </dl>
+      {value.quorate.connections !== undefined && (
+        <dl class="figures">
+          {left('Connections', 'connections')}
+          {left('Consumers', 'consumers')}
+          {left('Messages', 'messages')}
+        </dl>
+      )}
       {value.clients.length > 0 && <p class="quiet">Still at RabbitMQ: {value.clients.join(', ')}</p>}
       <Table<MovingQueue>
         label="Queues of the migration"
@@ -83,7 +85,7 @@ export function Migration() {
         columns={[
           { name: 'Queue', cell: (one) => <><a href={link('queues', one.vhost, one.name)}>{nameOf(one)}</a>{one.problem && <small class="reason">{one.problem}</small>}</> },
           { name: 'Messages go', cell: (one) => DIRECTIONS[one.direction] ?? one.direction },
-          { name: 'Moved', number: true, cell: (one) => count(one.moved) },
+          { name: 'Moved', number: true, cell: (one) => ifKnown(one.moved) },
           { name: 'Messages / consumers at RabbitMQ', number: true, wide: true, cell: (one) => both(one.rabbitmq) },
           { name: 'Here', number: true, wide: true, cell: (one) => both(one.quorate) },
         ]}

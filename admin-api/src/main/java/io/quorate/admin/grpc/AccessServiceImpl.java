@@ -40,6 +40,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -263,7 +264,8 @@ final class AccessServiceImpl implements Methods.Service {
   private Vhost toMessage(VhostDefinition vhost) {
     Vhost.Builder message = Vhost.newBuilder();
     if (vhost.limits().containsKey(VhostDefinition.MAX_BYTES)) {
-      message.setUsedBytes(broker.vhostBytes().used(vhost.name()));
+      Optional.ofNullable(services.stats().usedBytes(vhost.name()))
+          .ifPresent(message::setUsedBytes);
     }
     return message
         .setName(vhost.name())

@@ -101,6 +101,7 @@ final class QueueServiceImpl implements Methods.Service {
                   response.addQueues(toMessage(queue));
                 } else if (filter.isUndecided(queue)) {
                   response.addUndecidedQueues(toMessage(queue));
+                  call.gathering().missShard(queue.queue().ref().shard());
                 }
               }
               return response.build();

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -71,7 +72,8 @@ record Listing<T>(
       int pageSize,
       int pageCount,
       List<JsonObject> items,
-      @Nullable List<String> incomplete) {}
+      @Nullable List<String> incomplete,
+      @Nullable List<?> undecided) {}
 
   private record Row(Object view, String vhost, String name) {}
 
@@ -108,6 +110,13 @@ record Listing<T>(
   }
 
   CompletableFuture<Reply> reply() {
+    return reply(List::of);
+  }
+
+  /**
+   * @param undecided names, for a page, the items that its filter or its order could not judge
+   */
+  CompletableFuture<Reply> reply(Supplier<List<?>> undecided) {
     boolean isPaged = call.query().containsKey("page");
     int page = isPaged ? number("page", 1, 1, Integer.MAX_VALUE) : 1;
     int size = isPaged ? number("page_size", DEFAULT_PAGE, 1, MAX_PAGE) : 0;
@@ -139,7 +148,8 @@ record Listing<T>(
                       size,
                       pages,
                       shown,
-                      missing.isEmpty() ? null : missing));
+                      missing.isEmpty() ? null : missing,
+                      undecided.get().isEmpty() ? null : undecided.get()));
             });
   }
 

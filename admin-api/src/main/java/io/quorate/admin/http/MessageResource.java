@@ -14,12 +14,14 @@ import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.api.message.Messages;
 import io.quorate.raftqueue.api.message.PeekOptions;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +56,7 @@ record MessageResource(Services services) implements Routes.Resource {
       boolean redelivered,
       String exchange,
       String routingKey,
-      long messageCount,
+      @Nullable Long messageCount,
       Map<String, Object> properties) {}
 
   record MessagesView(List<Peeked> messages, @Nullable Long next) {}
@@ -248,29 +250,29 @@ record MessageResource(Services services) implements Routes.Resource {
                     .countDuring(Messages.COPIES_OF_A_REPLY * MessageSize.payload(got), ready(call))
                     .thenApply(
                         ready -> {
-                          long left =
-                              release == Messages.Release.REQUEUE ? ready - got.size() : ready;
+                          long back = release == Messages.Release.REQUEUE ? got.size() : 0;
+                          Optional<Long> left = ready.map(all -> all - back);
                           return Reply.ok(describe(got, left, isBase64, maxBytes));
                         }));
   }
 
   /** Never fails and never waits long: the messages of the reply may be gone from their queue. */
-  private CompletableFuture<Long> ready(Call call) {
+  private CompletableFuture<Optional<Long>> ready(Call call) {
     QueueDefinition queue = call.catalog().queue(call.vhost(), call.path("queue"));
     return queue == null
-        ? CompletableFuture.completedFuture(0L)
+        ? CompletableFuture.completedFuture(Optional.of(0L))
         : services
             .broker()
             .stats(queue.ref())
-            .handle((stats, failure) -> stats == null ? 0 : stats.ready())
-            .completeOnTimeout(0L, call.statsMs(), TimeUnit.MILLISECONDS);
+            .handle((stats, failure) -> Optional.ofNullable(stats).map(QueueStats::ready))
+            .completeOnTimeout(Optional.empty(), call.statsMs(), TimeUnit.MILLISECONDS);
   }
 
   /**
-   * @param left messages in the queue behind them
+   * @param left messages in the queue behind them; empty if its leader has not told
    */
   private List<MessageView> describe(
-      List<Delivery> got, long left, boolean isBase64, int maxBytes) {
+      List<Delivery> got, Optional<Long> left, boolean isBase64, int maxBytes) {
     List<MessageView> described = new ArrayList<>();
     for (int i = 0; i < got.size(); i++) {
       Message message = got.get(i).getMessage();
@@ -283,7 +285,7 @@ record MessageResource(Services services) implements Routes.Resource {
               got.get(i).getRedelivered(),
               message.getExchange(),
               message.getRoutingKey(),
-              Math.max(0, left + got.size() - 1 - i),
+              left.isEmpty() ? null : Math.max(0, left.get() + got.size() - 1 - i),
               properties(message)));
     }
     return described;

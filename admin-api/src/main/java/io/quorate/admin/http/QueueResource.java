@@ -12,6 +12,7 @@ import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.QueueFilter;
 import io.quorate.admin.service.QueueStatsCollector;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.service.Undecided;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
@@ -162,8 +163,10 @@ record QueueResource(Services services, History history, BulkyCalls lists)
             .filter(queue -> call.matches("vhost", queue.vhost()) && filter.isInScope(queue))
             .toList();
     QueueView.Factory views = new QueueView.Factory(call, history);
+    Undecided undecided = new Undecided(call.gathering());
     return (call.flag("busiest") && queues.size() > FEW ? busiest(queues) : completedFuture(queues))
-        .thenCompose(candidates -> services.stats().filter(candidates, filter, call.statsMs()))
+        .thenCompose(
+            candidates -> services.stats().filter(candidates, filter, call.statsMs(), undecided))
         .thenCompose(
             chosen ->
                 new Listing<>(
@@ -173,19 +176,26 @@ record QueueResource(Services services, History history, BulkyCalls lists)
                         ORDER,
                         QueueDefinition::name,
                         part -> describe(call, part, one -> Json.fieldsOf(views.describe(one))),
-                        keys(call))
-                    .reply());
+                        keys(call, undecided))
+                    .reply(undecided::names));
   }
 
   /** Null if the queues are not sorted by a figure. */
   private @Nullable Function<List<QueueDefinition>, CompletableFuture<List<@Nullable JsonElement>>>
-      keys(Call call) {
+      keys(Call call, Undecided undecided) {
     ToDoubleFunction<QueueStats> figure = FIGURES.get(call.query("sort"));
     if (figure == null) {
       return null;
     }
     Function<QueueStatsCollector.Figures, @Nullable JsonElement> key =
-        one -> one.stats() == null ? null : Json.of(figure.applyAsDouble(one.stats()));
+        one -> {
+          QueueStats stats = one.stats();
+          if (stats == null) {
+            undecided.add(one.queue());
+            return null;
+          }
+          return Json.of(figure.applyAsDouble(stats));
+        };
     return queues -> describe(call, queues, key);
   }
 

@@ -32,7 +32,7 @@ record VhostResource(Services services) implements Routes.Resource {
       @Json.Inline @Nullable Quota quota,
       @Json.Inline @Nullable VhostFigures figures) {}
 
-  record Quota(long maxBytes, long usedBytes) {}
+  record Quota(long maxBytes, @Nullable Long usedBytes) {}
 
   record Metadata(
       String description,
@@ -131,7 +131,7 @@ record VhostResource(Services services) implements Routes.Resource {
         vhost.isTracing(),
         vhost.retryCounts().label(),
         states,
-        quota == null ? null : new Quota(quota, services.broker().vhostBytes().used(vhost.name())),
+        quota == null ? null : new Quota(quota, services.stats().usedBytes(vhost.name())),
         figures);
   }
 

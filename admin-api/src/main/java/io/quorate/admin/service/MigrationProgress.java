@@ -35,6 +35,8 @@ final class MigrationProgress {
           .thenComparing(MigratedQueue::getVhost)
           .thenComparing(MigratedQueue::getName);
 
+  private static final MigrationSide UNKNOWN = MigrationSide.getDefaultInstance();
+
   private record Name(String vhost, String queue) {}
 
   private MigrationProgress() {}
@@ -70,13 +72,14 @@ final class MigrationProgress {
       Name name = new Name(one.queue().vhost(), one.queue().name());
       QueueStats stats = one.stats();
       if (stats == null) {
-        here.put(name, side(0, 0));
+        here.put(name, UNKNOWN);
         problems.add("the figures of Quorate are incomplete: " + one.problem());
       } else {
         int consumers = Math.max(0, stats.consumers() - ownConsumers(crossings.get(name)));
         here.put(name, side(consumers, stats.messages()));
       }
     }
+    boolean isRead = reading.atMs() != 0;
     Migration.Builder migration = Migration.newBuilder();
     state.account().forEach(tally -> Protos.fill(tally, migration.addAccountBuilder()));
     return migration
@@ -85,9 +88,9 @@ final class MigrationProgress {
         .setStartedAt(state.startedAtMs())
         .setReadAt(reading.atMs())
         .addAllProblems(problems.stream().distinct().toList())
-        .setRabbitmq(sum(reading.connections(), there.values()))
-        .setQuorate(sum(connections, here.values()))
-        .addAllQueues(queues(there, here, crossings, reasons))
+        .setRabbitmq(isRead ? sum(reading.connections(), there.values()) : UNKNOWN)
+        .setQuorate(state.phase().isOver() ? UNKNOWN : sum(connections, here.values()))
+        .addAllQueues(queues(isRead, there, here, crossings, reasons))
         .addAllClients(reading.clients())
         .build();
   }
@@ -99,17 +102,25 @@ final class MigrationProgress {
   }
 
   private static MigrationSide side(int consumers, long messages) {
-    return MigrationSide.newBuilder().setConsumers(consumers).setMessages(messages).build();
+    return MigrationSide.newBuilder()
+        .setConnections(0)
+        .setConsumers(consumers)
+        .setMessages(messages)
+        .build();
   }
 
-  private static MigrationSide.Builder sum(int connections, Collection<MigrationSide> queues) {
-    return MigrationSide.newBuilder()
-        .setConnections(connections)
-        .setConsumers(queues.stream().mapToInt(MigrationSide::getConsumers).sum())
-        .setMessages(queues.stream().mapToLong(MigrationSide::getMessages).sum());
+  private static MigrationSide sum(int connections, Collection<MigrationSide> queues) {
+    MigrationSide.Builder sum = MigrationSide.newBuilder().setConnections(connections);
+    if (queues.contains(UNKNOWN)) {
+      return sum.build();
+    }
+    return sum.setConsumers(queues.stream().mapToInt(MigrationSide::getConsumers).sum())
+        .setMessages(queues.stream().mapToLong(MigrationSide::getMessages).sum())
+        .build();
   }
 
   private static List<MigratedQueue> queues(
+      boolean isRead,
       Map<Name, MigrationSide> there,
       Map<Name, MigrationSide> here,
       Map<Name, Crossing> crossings,
@@ -125,9 +136,11 @@ final class MigrationProgress {
               .setVhost(name.vhost())
               .setName(name.queue())
               .setDirection(crossing.direction())
-              .setMoved(crossing.moved())
-              .setRabbitmq(there.getOrDefault(name, side(0, 0)))
+              .setRabbitmq(there.getOrDefault(name, isRead ? side(0, 0) : UNKNOWN))
               .setQuorate(here.getOrDefault(name, side(0, 0)));
+      if (!queue.getQuorate().equals(UNKNOWN)) {
+        queue.setMoved(crossing.moved());
+      }
       Optional.ofNullable(reasons.get(name)).ifPresent(queue::setProblem);
       queues.add(queue.build());
     }

@@ -108,6 +108,20 @@ public final class QueueStatsCollector {
         .toList();
   }
 
+  /**
+   * What counts towards the quota of a virtual host. The leaders report it unasked, so it is null
+   * while one of its queues has no leader that this node reaches.
+   */
+  public @Nullable Long usedBytes(String vhost) {
+    boolean isKnown =
+        broker.catalog().queues(vhost).stream()
+            .map(queue -> queue.ref().shard())
+            .distinct()
+            .map(this::leader)
+            .allMatch(leader -> leader != null && groups.isReachable(leader));
+    return isKnown ? broker.vhostBytes().used(vhost) : null;
+  }
+
   private @Nullable Integer leader(int shard) {
     if (shard < 0) {
       return QueueRef.nodeOfLocalShard(shard);
@@ -117,14 +131,15 @@ public final class QueueStatsCollector {
   }
 
   /**
-   * The queues that match a filter, in the same order. Never fails: queues without statistics match
-   * no figure.
+   * The queues that match a filter, in the same order. Never fails.
+   *
+   * @param undecided gets the queues that may match, but lack the statistics that would decide it
    */
   public CompletableFuture<List<QueueDefinition>> filter(
-      List<QueueDefinition> queues, QueueFilter filter, long timeoutMs) {
+      List<QueueDefinition> queues, QueueFilter filter, long timeoutMs, Undecided undecided) {
     List<QueueDefinition> chosen = queues.stream().filter(filter::mayMatch).toList();
     return filter.needsFigures()
-        ? filter(chosen, 0, filter, timeoutMs, new ArrayList<>())
+        ? filter(chosen, 0, filter, timeoutMs, undecided, new ArrayList<>())
         : CompletableFuture.completedFuture(chosen);
   }
 
@@ -133,6 +148,7 @@ public final class QueueStatsCollector {
       int from,
       QueueFilter filter,
       long timeoutMs,
+      Undecided undecided,
       List<QueueDefinition> found) {
     if (from >= queues.size()) {
       return CompletableFuture.completedFuture(found);
@@ -142,7 +158,10 @@ public final class QueueStatsCollector {
         .thenComposeAsync(
             figures -> {
               figures.stream().filter(filter::matches).forEach(one -> found.add(one.queue()));
-              return filter(queues, to, filter, timeoutMs, found);
+              figures.stream()
+                  .filter(filter::isUndecided)
+                  .forEach(one -> undecided.add(one.queue()));
+              return filter(queues, to, filter, timeoutMs, undecided, found);
             },
             executor);
   }

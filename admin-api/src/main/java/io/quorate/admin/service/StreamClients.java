@@ -40,7 +40,7 @@ public record StreamClients(Services services) {
 
   /**
    * @param offset of the last message that it was sent
-   * @param offsetLag the messages after it
+   * @param offsetLag the messages after it; null if the leader of the stream does not reply
    */
   public record StreamConsumerView(
       QueueName queue,
@@ -49,7 +49,7 @@ public record StreamClients(Services services) {
       int credits,
       long consumed,
       long offset,
-      long offsetLag,
+      @Nullable Long offsetLag,
       boolean active,
       String activityStatus,
       Map<String, String> properties) {
@@ -63,7 +63,7 @@ public record StreamClients(Services services) {
           credits,
           consumed,
           offset,
-          stream == null || !active ? offsetLag : stream.lag(offset),
+          !active ? offsetLag : stream == null ? null : Long.valueOf(stream.lag(offset)),
           active,
           activityStatus,
           properties);

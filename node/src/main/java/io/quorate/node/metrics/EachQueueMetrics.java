@@ -57,8 +57,10 @@ final class EachQueueMetrics {
   /** Queues in one request to a shard, and in one part of the text. */
   private static final int PART = 500;
 
-  /** Health checks wait behind a scrape, so a slow shard is reported with its last figures,
-   * until its reading fails. */
+  /**
+   * Health checks wait behind a scrape, so a slow shard is reported with its last figures, until
+   * its reading fails.
+   */
   private static final long PATIENCE_MS = 1_000;
 
   private static final long REPLY_SECONDS = 10;

@@ -1,6 +1,5 @@
 package io.quorate.node.metrics;
 
-import org.jspecify.annotations.Nullable;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
@@ -31,6 +30,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -138,7 +138,9 @@ public final class QueueMetrics implements AutoCloseable {
     registry.getPrometheusRegistry().register(times);
     dropped = gauge("dropped", "Messages that the queue has removed or refused, by reason");
     problems = gauge("problem", "1 while the queue has a problem of this kind");
-    Gauge.builder("quorate.queues", this, m -> m.queues).description("Queues that this node leads").register(registry);
+    Gauge.builder("quorate.queues", this, m -> m.queues)
+        .description("Queues that this node leads")
+        .register(registry);
     total("messages.ready", "Ready messages in these queues", QueueStats::ready);
     total("messages.unacked", "Unacknowledged messages in these queues", QueueStats::unacked);
     total("queues.consumers", "Their consumers", QueueStats::consumers);
@@ -255,7 +257,11 @@ public final class QueueMetrics implements AutoCloseable {
     CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
         .whenComplete(
             (done, failure) ->
-                totals = failure != null ? null : QueueStats.totals(replies.stream().map(CompletableFuture::join).toList()));
+                totals =
+                    failure != null
+                        ? null
+                        : QueueStats.totals(
+                            replies.stream().map(CompletableFuture::join).toList()));
   }
 
   private List<QueueDefinition> candidates(Set<Integer> led) {

@@ -290,8 +290,8 @@ public final class MigrateCommand extends CommandGroup {
             isRead ? List.of(Map.entry("RabbitMQ", migration.getRabbitmq()), here) : List.of(here))
         .left("BROKER", Map.Entry::getKey)
         .right("CONNECTIONS", side -> side.getValue().getConnections())
-        .right("CONSUMERS", side -> side.getValue().getConsumers())
-        .right("MESSAGES", side -> side.getValue().getMessages())
+        .right("CONSUMERS", side -> consumers(side.getValue()))
+        .right("MESSAGES", side -> messages(side.getValue()))
         .print(out);
     List<String> ofQueues =
         migration.getQueuesList().stream()
@@ -318,18 +318,31 @@ public final class MigrateCommand extends CommandGroup {
         .left("VHOST", MigratedQueue::getVhost)
         .left("QUEUE", MigratedQueue::getName)
         .left("BRIDGE", MigratedQueue::getDirection)
-        .right("MOVED", MigratedQueue::getMoved)
-        .right("IN RABBITMQ", queue -> isRead ? queue.getRabbitmq().getMessages() : "-")
-        .right("RABBITMQ CONSUMERS", queue -> isRead ? queue.getRabbitmq().getConsumers() : "-")
-        .right("IN QUORATE", queue -> queue.getQuorate().getMessages())
-        .right("QUORATE CONSUMERS", queue -> queue.getQuorate().getConsumers())
+        .right("MOVED", queue -> queue.hasMoved() ? queue.getMoved() : "-")
+        .right("IN RABBITMQ", queue -> messages(queue.getRabbitmq()))
+        .right("RABBITMQ CONSUMERS", queue -> consumers(queue.getRabbitmq()))
+        .right("IN QUORATE", queue -> messages(queue.getQuorate()))
+        .right("QUORATE CONSUMERS", queue -> consumers(queue.getQuorate()))
         .print(out);
   }
 
   private static boolean isActive(MigratedQueue queue) {
     return queue.getMoved() > 0
         || !queue.getDirection().equals("rest")
-        || !queue.getRabbitmq().equals(MigrationSide.getDefaultInstance())
-        || !queue.getQuorate().equals(MigrationSide.getDefaultInstance());
+        || !queue.getQuorate().hasMessages()
+        || isUsed(queue.getRabbitmq())
+        || isUsed(queue.getQuorate());
+  }
+
+  private static boolean isUsed(MigrationSide side) {
+    return side.getMessages() > 0 || side.getConsumers() > 0;
+  }
+
+  private static Object messages(MigrationSide side) {
+    return side.hasMessages() ? side.getMessages() : "-";
+  }
+
+  private static Object consumers(MigrationSide side) {
+    return side.hasConsumers() ? side.getConsumers() : "-";
   }
 }

@@ -44,10 +44,16 @@ public final class VhostCommand extends CommandGroup {
     if (reply.getVhostsList().stream().anyMatch(one -> one.getRetryCounts().equals("failures"))) {
       table.left("RETRY COUNTS", Vhost::getRetryCounts);
     }
-    if (reply.getVhostsList().stream().anyMatch(Vhost::hasUsedBytes)) {
-      table.left("USED BYTES", one -> one.hasUsedBytes() ? Long.toString(one.getUsedBytes()) : "");
+    if (reply.getVhostsList().stream().anyMatch(VhostCommand::hasQuota)) {
+      table.left(
+          "USED BYTES",
+          one -> one.hasUsedBytes() ? Long.toString(one.getUsedBytes()) : hasQuota(one) ? "-" : "");
     }
     root.print(reply, table::print);
+  }
+
+  private static boolean hasQuota(Vhost vhost) {
+    return vhost.containsLimits("max-bytes");
   }
 
   @Command(

@@ -2,6 +2,7 @@ package io.quorate.admin.cli.queue;
 
 import static io.quorate.admin.cli.text.Words.count;
 
+import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
@@ -485,6 +486,9 @@ public final class QueueCommand extends CommandGroup {
   private static JsonObject json(Queues queues) {
     JsonObject object = ProtoJson.listOf("queues", queues.list().stream().map(ProtoJson::toJson));
     object.addProperty("truncated", queues.isTruncated());
+    JsonArray undecided = new JsonArray();
+    queues.undecided().stream().map(ProtoJson::toJson).forEach(undecided::add);
+    object.add("undecided_queues", undecided);
     return object;
   }
 }

@@ -8,6 +8,7 @@ import com.google.gson.JsonPrimitive;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -85,6 +86,9 @@ record ListCommand(String kind, boolean isOfVhost, String usual, String others) 
           "channel_pid",
           "channel_details.name");
 
+  /** The columns of a queue that only its leader knows. */
+  private static final Pattern FIGURES = Pattern.compile("(message|consumer).*|memory");
+
   static void addTo(Map<String, Consumer<Invocation>> all) {
     ALL.forEach(list -> all.put(list.usage(), list::run));
   }
@@ -135,11 +139,11 @@ record ListCommand(String kind, boolean isOfVhost, String usual, String others) 
       JsonElement node = call.api().get("overview?columns=node").get("node");
       rows = rows.stream().filter(row -> node.equals(row.get("node"))).toList();
     }
-    rows.forEach(row -> columns.forEach(column -> complete(row, column)));
+    rows.forEach(row -> columns.forEach(column -> complete(row, column, call.printer())));
     call.printer().table(rows, String.join(" ", columns));
   }
 
-  private static void complete(JsonObject row, String column) {
+  private static void complete(JsonObject row, String column, Printer printer) {
     String field = FIELDS.get(column);
     if (field != null) {
       JsonElement value = row;
@@ -149,10 +153,8 @@ record ListCommand(String kind, boolean isOfVhost, String usual, String others) 
       row.add(column, value);
     } else if (column.equals("source_kind")) {
       row.addProperty(column, "exchange");
-    } else if (isDown(row)
-        && row.get(column) instanceof JsonPrimitive figure
-        && figure.isNumber()) {
-      row.remove(column); // a script must not take a queue without a leader for an empty one
+    } else if (isDown(row) && FIGURES.matcher(column).matches()) {
+      row.add(column, printer.unknown());
     }
   }
 }

@@ -2,6 +2,7 @@ package io.quorate.admin.cli.rabbitmq;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
+import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import io.quorate.raftqueue.system.PlainText;
@@ -25,6 +26,11 @@ record Printer(ParsedLine line, PrintWriter out, PrintWriter err) {
 
   private boolean isCsv() {
     return line.formatter().equals("csv");
+  }
+
+  /** Stands for a figure that is not known. An empty cell would shift the columns for awk. */
+  JsonElement unknown() {
+    return isJson() ? JsonNull.INSTANCE : new JsonPrimitive("unknown");
   }
 
   /** The line that says what a command is about to do. */
