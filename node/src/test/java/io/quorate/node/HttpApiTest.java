@@ -26,6 +26,7 @@ import com.rabbitmq.http.client.domain.QueryParameters;
 import com.rabbitmq.http.client.domain.QueueInfo;
 import com.rabbitmq.http.client.domain.TopicPermissions;
 import com.rabbitmq.http.client.domain.UserPermissions;
+import io.quorate.admin.Json;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
@@ -225,9 +226,9 @@ class HttpApiTest {
 
   /** The latest sample of a figure; -1 without one. */
   private static long newest(HttpResponse<String> reply, String path) {
-    JsonElement details = json(reply);
-    for (String name : path.split("\\.")) {
-      details = details.getAsJsonObject().get(name);
+    JsonElement details = Json.at(json(reply), path);
+    if (details == null) {
+      return -1;
     }
     JsonArray samples = details.getAsJsonObject().getAsJsonArray("samples");
     return samples.isEmpty() ? -1 : samples.get(0).getAsJsonObject().get("sample").getAsLong();

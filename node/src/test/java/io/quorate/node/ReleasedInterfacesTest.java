@@ -52,6 +52,15 @@ class ReleasedInterfacesTest {
   /** Texts on the page of the HTTP API that may change. */
   private static final Set<String> TEXTS = Set.of("summary", "description", "operationId");
 
+  /** The figures that a reply leaves out while they are unknown. Release 0.4.0 had 0 for them. */
+  private static final Pattern REQUIRED_FIGURE =
+      Pattern.compile(
+          "http (Queue required (consumer.*|message.*|memory|dropped)"
+              + "|Shovel(Details)? required (forwarded|pending|remaining.*)"
+              + "|FederationLink required forwarded"
+              + "|Message required message_count"
+              + "|StreamConsumer required offset_lag)");
+
   @BeforeAll
   static void makeSamples() throws Exception {
     if (ReleaseSamples.areMade()) {
@@ -73,6 +82,7 @@ class ReleasedInterfacesTest {
   void nothingIsMissing(Path release) throws Exception {
     Set<String> now = interfaces();
     Set<String> released = new TreeSet<>(Files.readAllLines(release.resolve(INTERFACES)));
+    released.removeIf(line -> REQUIRED_FIGURE.matcher(line).matches() && !now.contains(line));
     assertThat(without(released, now).stream().filter(line -> !isExtended(line, now)))
         .as("removed or changed since " + release)
         .isEmpty();

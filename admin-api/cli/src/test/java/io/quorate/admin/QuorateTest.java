@@ -489,12 +489,17 @@ class QuorateTest {
     for (String output : new String[] {"table", "json"}) {
       Result result =
           cluster.quorateAt(1, "queue", "list", "--filter", "ready>0", "--output", output);
-      assertThat(result.code()).isZero();
-      assertThat(result.out()).doesNotContain("orders");
+      assertThat(result.code()).isEqualTo(4);
       assertThat(result.err())
           .isEqualTo(
-              "quorate: the list may be incomplete, since queue 'orders' has no counts:"
-                  + " shard 1 has no leader\n");
+              "quorate: the filter could not judge queue 'orders': shard 1 has no leader\n"
+                  + "quorate: the answer is incomplete, because there was no reply from shard 1\n");
+      if (output.equals("json")) {
+        assertThat(json(result).get("queues").toString()).doesNotContain("orders");
+        assertThat(json(result).get("undecided_queues").toString()).contains("orders");
+      } else {
+        assertThat(result.out()).doesNotContain("orders");
+      }
     }
     assertThat(cluster.quorateAt(1, "queue", "list", "--filter", "mail ready>0").err()).isEmpty();
   }

@@ -264,8 +264,7 @@ final class AccessServiceImpl implements Methods.Service {
   private Vhost toMessage(VhostDefinition vhost) {
     Vhost.Builder message = Vhost.newBuilder();
     if (vhost.limits().containsKey(VhostDefinition.MAX_BYTES)) {
-      Optional.ofNullable(services.stats().usedBytes(vhost.name()))
-          .ifPresent(message::setUsedBytes);
+      Optional.ofNullable(services.quotaUse().of(vhost.name())).ifPresent(message::setUsedBytes);
     }
     return message
         .setName(vhost.name())

@@ -131,7 +131,7 @@ record VhostResource(Services services) implements Routes.Resource {
         vhost.isTracing(),
         vhost.retryCounts().label(),
         states,
-        quota == null ? null : new Quota(quota, services.stats().usedBytes(vhost.name())),
+        quota == null ? null : new Quota(quota, services.quotaUse().of(vhost.name())),
         figures);
   }
 

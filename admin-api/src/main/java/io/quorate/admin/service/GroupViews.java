@@ -42,10 +42,6 @@ public final class GroupViews {
     return status.groups().stream().filter(group -> group.id() == id).findFirst().orElse(null);
   }
 
-  boolean isReachable(int node) {
-    return status.isReachable(node);
-  }
-
   /** All groups, the catalog group first. Never fails. */
   public CompletableFuture<List<Shard>> all(long timeoutMs) {
     long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);

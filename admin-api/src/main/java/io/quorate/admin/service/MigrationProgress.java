@@ -65,7 +65,10 @@ final class MigrationProgress {
     }
     Map<Name, MigrationSide> there = new HashMap<>();
     for (Migrations.RemoteQueue queue : reading.queues()) {
-      there.put(new Name(queue.vhost(), queue.name()), side(queue.consumers(), queue.messages()));
+      MigrationSide side = side(queue.consumers(), queue.messages());
+      there.put(
+          new Name(queue.vhost(), queue.name()),
+          queue.isUncounted() ? side.toBuilder().clearMessages().build() : side);
     }
     Map<Name, MigrationSide> here = new HashMap<>();
     for (Figures one : figures) {
@@ -111,12 +114,13 @@ final class MigrationProgress {
 
   private static MigrationSide sum(int connections, Collection<MigrationSide> queues) {
     MigrationSide.Builder sum = MigrationSide.newBuilder().setConnections(connections);
-    if (queues.contains(UNKNOWN)) {
-      return sum.build();
+    if (queues.stream().allMatch(MigrationSide::hasConsumers)) {
+      sum.setConsumers(queues.stream().mapToInt(MigrationSide::getConsumers).sum());
     }
-    return sum.setConsumers(queues.stream().mapToInt(MigrationSide::getConsumers).sum())
-        .setMessages(queues.stream().mapToLong(MigrationSide::getMessages).sum())
-        .build();
+    if (queues.stream().allMatch(MigrationSide::hasMessages)) {
+      sum.setMessages(queues.stream().mapToLong(MigrationSide::getMessages).sum());
+    }
+    return sum.build();
   }
 
   private static List<MigratedQueue> queues(

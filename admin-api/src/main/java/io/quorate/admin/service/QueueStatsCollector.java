@@ -108,20 +108,6 @@ public final class QueueStatsCollector {
         .toList();
   }
 
-  /**
-   * What counts towards the quota of a virtual host. The leaders report it unasked, so it is null
-   * while one of its queues has no leader that this node reaches.
-   */
-  public @Nullable Long usedBytes(String vhost) {
-    boolean isKnown =
-        broker.catalog().queues(vhost).stream()
-            .map(queue -> queue.ref().shard())
-            .distinct()
-            .map(this::leader)
-            .allMatch(leader -> leader != null && groups.isReachable(leader));
-    return isKnown ? broker.vhostBytes().used(vhost) : null;
-  }
-
   private @Nullable Integer leader(int shard) {
     if (shard < 0) {
       return QueueRef.nodeOfLocalShard(shard);

@@ -9,6 +9,7 @@ import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.admin.QuotaUse;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
@@ -150,5 +151,9 @@ public record Services(
   @Override
   public void close() {
     executor.shutdown();
+  }
+
+  public QuotaUse quotaUse() {
+    return new QuotaUse(broker.vhostBytes(), catalog(), status);
   }
 }

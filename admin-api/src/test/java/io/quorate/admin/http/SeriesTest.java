@@ -46,6 +46,35 @@ class SeriesTest {
   }
 
   @Test
+  void aFigureThatVanishesHasNoSamplesAndReturnsWithoutASpike() {
+    long start = START + 55;
+    for (long second = start; second <= start + 3 * HOUR; second += Series.STEP) {
+      boolean isKnown = second < start + 600 || second >= start + 2_400;
+      series.add(second, isKnown ? Map.of("publish", 2 * (second - start)) : Map.of());
+      if (second > start) {
+        assertThat(series.perSecond("publish")).isEqualTo(isKnown ? (Double) 2.0 : null);
+      }
+      for (long at = start; at <= second; at += 35) {
+        Long sample = series.at("publish", at);
+        if (at >= start + 600 && at < start + 2_400) {
+          assertThat(sample).isNull();
+        } else if (sample != null || at >= Math.max(second - 590, start + 2_400)) {
+          assertThat(sample).isEqualTo(2 * (at - start));
+        }
+      }
+    }
+  }
+
+  @Test
+  void aFigureHasNoSamplesFromBeforeItWasKnown() {
+    series.add(START, Map.of());
+    series.add(START + 10, Map.of("ready", 7L));
+    assertThat(series.at("ready", START)).isNull();
+    assertThat(series.at("ready", START + 5)).isNull();
+    assertThat(series.at("ready", START + 10)).isEqualTo(7);
+  }
+
+  @Test
   void aClockThatIsSetBackBeginsAnew() {
     series.add(START, Map.of("ready", 1L));
     series.add(START - HOUR, Map.of("ready", 2L));

@@ -286,7 +286,12 @@ final class RabbitSide implements Side, AutoCloseable {
       if (vhosts.contains(name.vhost())) {
         int count = consumers.getOrDefault(name, 0);
         queues.add(
-            new RemoteQueue(name.vhost(), name.name(), item.path("messages").asLong(), count));
+            new RemoteQueue(
+                name.vhost(),
+                name.name(),
+                item.path("messages").asLong(),
+                count,
+                !item.path("messages").isNumber()));
       }
     }
     return queues;

@@ -113,7 +113,7 @@ public final class QueueMetrics implements AutoCloseable {
     this.registry = registry;
     this.limit = limit;
     this.streams = new StreamMetrics(broker, registry, limit);
-    this.quotas = new QuotaMetrics(broker.vhostBytes(), registry);
+    this.quotas = new QuotaMetrics(broker, status, registry);
     add("ready", "Messages that wait for a consumer", false, QueueStats::ready);
     add("unacked", "Messages that are delivered, not yet acknowledged", false, QueueStats::unacked);
     add("consumers", "Consumers", false, QueueStats::consumers);

@@ -3,6 +3,7 @@ package io.quorate.chaos.operate;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.gson.JsonElement;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
@@ -73,7 +74,10 @@ class WebhookIT {
       Await.until(
           "messages are taken",
           LIMIT,
-          () -> result.isDone() || api.status("events").get("forwarded").getAsLong() > 0);
+          () -> {
+            JsonElement forwarded = api.status("events").get("forwarded");
+            return result.isDone() || (forwarded != null && forwarded.getAsLong() > 0);
+          });
       cluster.kill(leader);
       publish(cluster, other, MESSAGES / 2, MESSAGES);
       assertThat(result.get().output()).contains("took " + MESSAGES + " messages");

@@ -330,6 +330,7 @@ public final class MigrateCommand extends CommandGroup {
     return queue.getMoved() > 0
         || !queue.getDirection().equals("rest")
         || !queue.getQuorate().hasMessages()
+        || (queue.getRabbitmq().hasConsumers() && !queue.getRabbitmq().hasMessages())
         || isUsed(queue.getRabbitmq())
         || isUsed(queue.getQuorate());
   }

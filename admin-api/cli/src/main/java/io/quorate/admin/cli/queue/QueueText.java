@@ -46,26 +46,27 @@ final class QueueText {
 
   /** Returns one note for each reason why queues have no counts in the table. */
   static List<String> explainDashes(List<Queue> queues) {
+    return explain(queues, "queue '%s' has no counts: %s");
+  }
+
+  /** Names the queues that a filter has left out because they have no counts. */
+  static List<String> explainOmissions(List<Queue> undecided) {
+    return explain(undecided, "the filter could not judge queue '%s': %s");
+  }
+
+  private static List<String> explain(List<Queue> queues, String format) {
     return queues.stream()
         .filter(queue -> !queue.hasStats())
         .collect(Collectors.groupingBy(Queue::getStatsError, TreeMap::new, Collectors.toList()))
         .values()
         .stream()
-        .map(QueueText::whyNoCounts)
+        .map(
+            alike ->
+                format.formatted(alike.get(0).getName(), alike.get(0).getStatsError())
+                    + (alike.size() > 1
+                        ? "; the same holds for " + (alike.size() - 1) + " more"
+                        : ""))
         .toList();
-  }
-
-  /** Names the queues that a filter has left out because they have no counts. */
-  static List<String> explainOmissions(List<Queue> undecided) {
-    return explainDashes(undecided).stream()
-        .map(reason -> "the list may be incomplete, since " + reason)
-        .toList();
-  }
-
-  private static String whyNoCounts(List<Queue> alike) {
-    Queue first = alike.get(0);
-    return "queue '%s' has no counts: %s".formatted(first.getName(), first.getStatsError())
-        + (alike.size() > 1 ? "; the same holds for " + (alike.size() - 1) + " more" : "");
   }
 
   static void print(GetQueueResponse reply, PrintWriter out) {

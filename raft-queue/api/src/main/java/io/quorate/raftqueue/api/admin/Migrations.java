@@ -154,7 +154,11 @@ public interface Migrations {
    */
   record Reading(long atMs, int connections, List<String> clients, List<RemoteQueue> queues) {}
 
-  record RemoteQueue(String vhost, String name, long messages, int consumers) {}
+  /**
+   * @param isUncounted whether RabbitMQ has not told its messages, as of a queue that is down
+   */
+  record RemoteQueue(
+      String vhost, String name, long messages, int consumers, boolean isUncounted) {}
 
   /**
    * The bridge of a queue.

@@ -1,0 +1,185 @@
+package io.quorate.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import io.quorate.admin.Incomplete;
+import io.quorate.admin.Json;
+import io.quorate.admin.cli.rabbitmq.RabbitMqCtl;
+import io.quorate.testing.Polling;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The queue {@code silent} has messages on a node that is down, so its figures and their sums are
+ * unknown. Those of the queue {@code known} and of the virtual host {@code whole} are not.
+ */
+@Tag("admin")
+@Timeout(180)
+class UnknownFiguresTest {
+
+  private static final String SAMPLES = "?lengths_age=60&lengths_incr=5";
+
+  @TempDir static Path directory;
+
+  private static TestNodes nodes;
+  private static ApiCalls api;
+  private static CommandCalls commands;
+
+  @BeforeAll
+  static void start() throws Exception {
+    nodes = TestNodes.start(directory, 3, Map.of());
+    api = new ApiCalls(nodes.api(1), "guest:guest");
+    commands = new CommandCalls(nodes.node(1));
+    api.succeed("PUT", "vhosts/whole", "");
+    api.succeed("PUT", "queues/whole/other", "{'durable': true}");
+    api.succeed("PUT", "vhost-limits/%2F/max-bytes", "{'value': 1000000}");
+    try (Connection connection = nodes.connect(3)) {
+      Channel channel = connection.createChannel();
+      channel.queueDeclare("silent", false, false, false, null);
+      channel.queueDeclare("known", true, false, false, Map.of("x-max-length", 1));
+      channel.confirmSelect();
+      for (String queue : List.of("silent", "silent", "known", "known")) {
+        channel.basicPublish("", queue, null, new byte[1]);
+      }
+      channel.waitForConfirmsOrDie(60_000);
+    }
+    Polling.await(
+        () ->
+            String.valueOf(Json.at(api.get("overview" + SAMPLES), "queue_totals.messages_details"))
+                .contains("\"sample\":3"));
+    nodes.node(3).close();
+    for (String queue : List.of("%2F/known", "whole/other")) {
+      Polling.await(() -> api.get("queues/" + queue).has("messages"));
+    }
+  }
+
+  @AfterAll
+  static void stop() {
+    nodes.close();
+  }
+
+  @Test
+  void aQueueHasNoNumber() throws Exception {
+    JsonObject queue = api.get("queues/%2F/silent" + SAMPLES);
+    assertThat(queue.get("state").getAsString()).isEqualTo("down");
+    assertThat(queue.toString()).doesNotContainPattern("\":-?\\d");
+    assertThat(api.succeed("GET", "queues/%2F?columns=name,messages", ""))
+        .isEqualTo("[{\"name\":\"known\",\"messages\":1},{\"name\":\"silent\"}]");
+  }
+
+  @Test
+  void aSumIsUnknownOnlyIfOneOfItsQueuesIs() throws Exception {
+    JsonObject overview = api.get("overview");
+    assertThat(overview.get("queue_totals")).hasToString("{}");
+    assertThat(Json.at(overview, "object_totals.consumers")).isNull();
+    assertThat(api.get("vhosts/%2F").keySet())
+        .contains("max_bytes")
+        .noneMatch(field -> field.startsWith("messages") || field.equals("used_bytes"));
+    assertThat(api.get("vhosts/whole").get("messages").getAsInt()).isZero();
+    assertThat(commands.succeed("vhost list")).contains("max-bytes=1000000 -");
+  }
+
+  @Test
+  void theOverviewOfAUserSumsUpTheQueuesThatItSees() throws Exception {
+    for (String vhost : List.of("whole", "%2F")) {
+      String user = "user" + vhost.length();
+      api.succeed(
+          "PUT",
+          "users/" + user,
+          "{'password_hash': '%s', 'tags': 'management'}".formatted(ApiCalls.quickHash("secret")));
+      api.succeed(
+          "PUT",
+          "permissions/%s/%s".formatted(vhost, user),
+          "{'configure': '', 'write': '', 'read': ''}");
+      JsonObject overview = new ApiCalls(nodes.api(1), user + ":secret").get("overview");
+      assertThat(overview.getAsJsonObject("queue_totals").has("messages"))
+          .isEqualTo(vhost.equals("whole"));
+    }
+  }
+
+  @Test
+  void aFilterAndAnOrderNameWhatTheyCouldNotJudge() throws Exception {
+    for (String query : List.of("filter=messages%3E0", "sort=messages&sort_reverse=true")) {
+      JsonObject page = api.get("queues?page=1&page_size=1&columns=name&" + query);
+      assertThat(page.get("items")).hasToString("[{\"name\":\"known\"}]");
+      assertThat(page.get("undecided")).hasToString("[{\"name\":\"silent\",\"vhost\":\"/\"}]");
+      assertThat(page.get(Incomplete.FIELD)).hasToString("[\"node 3\"]");
+      HttpResponse<String> array = api.send("GET", "queues?" + query, "");
+      assertThat(array.headers().firstValue(Incomplete.HEADER)).contains("node 3");
+    }
+    assertThat(api.get("queues?page=1&filter=known%20messages%3E0").keySet())
+        .doesNotContain("undecided", Incomplete.FIELD);
+  }
+
+  @Test
+  void theCommandLineMarksWhatIsUnknown() {
+    assertThat(commands.succeed("top")).contains("/ silent - - - - -", "'silent' has no counts");
+    assertThat(commands.succeed("top --output json"))
+        .contains("\"stats\": null", "\"in_per_second\": null");
+    assertThat(commands.fail("queue show silent")).contains("Counts: unknown");
+    assertThat(commands.fail("queue show known"))
+        .contains("Removed: 1 over the length limit (the trash may have them)");
+    JsonObject plan =
+        JsonParser.parseString(commands.succeed("queue delete silent --plan --output json"))
+            .getAsJsonObject();
+    assertThat(List.of(plan.get("messages"), plan.get("consumers")))
+        .allMatch(one -> one.isJsonNull());
+  }
+
+  @Test
+  void rabbitmqctlMarksWhatIsUnknown() {
+    assertThat(rabbitmqctl("list_queues -s name messages consumers"))
+        .isEqualTo("known\t1\t0\nsilent\tunknown\tunknown\n");
+    assertThat(rabbitmqctl("list_queues --formatter json"))
+        .contains("{\"name\":\"silent\",\"messages\":null}");
+  }
+
+  private static String rabbitmqctl(String command) {
+    List<String> words =
+        new ArrayList<>(
+            List.of(nodes.api(1).replace("/api/", ""), nodes.operatorKey(1).toString()));
+    words.addAll(List.of(command.split(" ")));
+    StringWriter out = new StringWriter();
+    assertThat(RabbitMqCtl.run(words, () -> "", new PrintWriter(out), new PrintWriter(out)))
+        .as("%s", out)
+        .isZero();
+    return out.toString();
+  }
+
+  @Test
+  void aClientIsNotToldThatTheQueueIsEmpty() throws Exception {
+    ConnectionFactory factory = new ConnectionFactory();
+    factory.setPort(nodes.node(1).amqpPort());
+    factory.setChannelRpcTimeout(2_000);
+    Connection connection = factory.newConnection();
+    try {
+      Channel counting = connection.createChannel();
+      Channel cleaning = connection.createChannel();
+      assertThatThrownBy(() -> counting.queueDeclarePassive("silent"))
+          .isInstanceOf(IOException.class);
+      assertThatThrownBy(() -> cleaning.queueDelete("silent", false, true))
+          .isInstanceOf(IOException.class);
+    } finally {
+      connection.abort(1_000);
+    }
+    assertThat(api.status("GET", "queues/%2F/silent")).isEqualTo(200);
+  }
+}
