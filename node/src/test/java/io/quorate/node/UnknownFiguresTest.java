@@ -3,6 +3,7 @@ package io.quorate.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.rabbitmq.client.Channel;
@@ -28,8 +29,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The queue {@code silent} has messages on a node that is down, so its figures and their sums are
- * unknown. Those of the queue {@code known} and of the virtual host {@code whole} are not.
+ * The queue {@code silent} has messages in a shard without a leader, so its figures and their sums
+ * are unknown. Those of the queue {@code known} and of the virtual host {@code whole} are not.
  */
 @Tag("admin")
 @Timeout(180)
@@ -42,10 +43,11 @@ class UnknownFiguresTest {
   private static TestNodes nodes;
   private static ApiCalls api;
   private static CommandCalls commands;
+  private static int silentShard;
 
   @BeforeAll
   static void start() throws Exception {
-    nodes = TestNodes.start(directory, 3, Map.of());
+    nodes = TestNodes.start(directory, 3, Map.of("replication", "1"));
     api = new ApiCalls(nodes.api(1), "guest:guest");
     commands = new CommandCalls(nodes.node(1));
     api.succeed("PUT", "vhosts/whole", "");
@@ -53,8 +55,12 @@ class UnknownFiguresTest {
     api.succeed("PUT", "vhost-limits/%2F/max-bytes", "{'value': 1000000}");
     try (Connection connection = nodes.connect(3)) {
       Channel channel = connection.createChannel();
-      channel.queueDeclare("silent", false, false, false, null);
+      channel.queueDeclare("silent", true, false, false, null);
       channel.queueDeclare("known", true, false, false, Map.of("x-max-length", 1));
+      silentShard = shardOf(3);
+      commands.succeed("queue move silent " + silentShard);
+      commands.succeed("queue move known " + shardOf(1));
+      commands.succeed("queue move other --vhost whole " + shardOf(1));
       channel.confirmSelect();
       for (String queue : List.of("silent", "silent", "known", "known")) {
         channel.basicPublish("", queue, null, new byte[1]);
@@ -66,9 +72,21 @@ class UnknownFiguresTest {
             String.valueOf(Json.at(api.get("overview" + SAMPLES), "queue_totals.messages_details"))
                 .contains("\"sample\":3"));
     nodes.node(3).close();
-    for (String queue : List.of("%2F/known", "whole/other")) {
-      Polling.await(() -> api.get("queues/" + queue).has("messages"));
-    }
+    Polling.await(() -> api.send("GET", "vhosts/%2F", "").body().contains("\"stopped\""));
+  }
+
+  private static int shardOf(int node) throws Exception {
+    return api.get("quorate/v1/cluster").getAsJsonArray("groups").asList().stream()
+        .map(JsonElement::getAsJsonObject)
+        .filter(group -> group.get("id").getAsInt() >= 0)
+        .filter(
+            group ->
+                group.getAsJsonArray("replicas").get(0).getAsJsonObject().get("node").getAsInt()
+                    == node)
+        .findFirst()
+        .orElseThrow()
+        .get("id")
+        .getAsInt();
   }
 
   @AfterAll
@@ -121,9 +139,9 @@ class UnknownFiguresTest {
       JsonObject page = api.get("queues?page=1&page_size=1&columns=name&" + query);
       assertThat(page.get("items")).hasToString("[{\"name\":\"known\"}]");
       assertThat(page.get("undecided")).hasToString("[{\"name\":\"silent\",\"vhost\":\"/\"}]");
-      assertThat(page.get(Incomplete.FIELD)).hasToString("[\"node 3\"]");
+      assertThat(page.get(Incomplete.FIELD)).hasToString("[\"shard " + silentShard + "\"]");
       HttpResponse<String> array = api.send("GET", "queues?" + query, "");
-      assertThat(array.headers().firstValue(Incomplete.HEADER)).contains("node 3");
+      assertThat(array.headers().firstValue(Incomplete.HEADER)).contains("shard " + silentShard);
     }
     assertThat(api.get("queues?page=1&filter=known%20messages%3E0").keySet())
         .doesNotContain("undecided", Incomplete.FIELD);
@@ -141,7 +159,7 @@ class UnknownFiguresTest {
         JsonParser.parseString(commands.succeed("queue delete silent --plan --output json"))
             .getAsJsonObject();
     assertThat(List.of(plan.get("messages"), plan.get("consumers")))
-        .allMatch(one -> one.isJsonNull());
+        .allMatch(JsonElement::isJsonNull);
   }
 
   @Test

@@ -47,7 +47,7 @@ class SeriesTest {
 
   @Test
   void aFigureThatVanishesHasNoSamplesAndReturnsWithoutASpike() {
-    long start = START + 55;
+    long start = START - 5;
     for (long second = start; second <= start + 3 * HOUR; second += Series.STEP) {
       boolean isKnown = second < start + 600 || second >= start + 2_400;
       series.add(second, isKnown ? Map.of("publish", 2 * (second - start)) : Map.of());
