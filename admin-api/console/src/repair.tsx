@@ -75,7 +75,7 @@ function Repair({ vhost, queue, action, chosen, onClose }: { vhost: string; queu
   const send = async () => {
     run.isTried = true
     // messages that have come since the count are not among those agreed to
-    await repair(address + action, { ...messages, to, last_position: chosen === 'all' ? plan!.last_position : 0 }, (sum) => {
+    await repair(address + action, { ...messages, to: action === 'move' ? to : undefined, last_position: chosen === 'all' ? plan!.last_position : 0 }, (sum) => {
       setResult(sum)
       if (sum.undo) {
         offerUndo(`Deleted ${plural(sum.messages, 'message')} of ${queue}.`, [sum.undo])

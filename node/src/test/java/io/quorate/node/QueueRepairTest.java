@@ -434,7 +434,7 @@ class QueueRepairTest {
             "{'positions': [0]}", "expected 1 or more",
             "{'positions': [1.5]}", "an array of integers",
             "{'positions': '1'}", "an array of integers",
-            "{'all': true, 'to': 'asked'}", "invalid target")
+            "{'all': true, 'to': 'asked'}", "unknown field 'to'")
         .forEach((body, problem) -> assertRefused("POST", route("asked", "delete"), body, problem));
     assertRefused("POST", route("asked", "move"), "{'all': true}", "invalid target");
     assertRefused("POST", route("log", "delete"), "{'all': true}", "got a stream");

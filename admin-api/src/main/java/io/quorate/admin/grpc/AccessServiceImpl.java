@@ -125,7 +125,9 @@ final class AccessServiceImpl implements Methods.Service {
   private static UserDefinition changed(
       UserDefinition user, PutUserRequest request, @Nullable PasswordHash password) {
     UserDefinition changed =
-        user.withLimits(Accounts.changeLimits(user.limits(), request.getLimitsMap()));
+        user.withLimits(
+            Accounts.changeLimits(
+                user.limits(), knownLimits(request.getLimitsMap(), UserDefinition.LIMITS)));
     if (request.hasTags()) {
       changed = changed.withTags(Set.copyOf(request.getTags().getValuesList()));
     }
@@ -305,10 +307,22 @@ final class AccessServiceImpl implements Methods.Service {
                     .build());
   }
 
+  /** The catalog checks only the limits that are set, and never sees one that is removed. */
+  private static Map<String, Long> knownLimits(Map<String, Long> changed, List<String> known) {
+    changed.forEach(
+        (name, value) -> {
+          if (value < 0 && !known.contains(name)) {
+            throw Replies.invalid("unknown limit '%s': expected one of %s".formatted(name, known));
+          }
+        });
+    return changed;
+  }
+
   private static VhostDefinition changed(VhostDefinition old, PutVhostRequest request) {
     return new VhostDefinition(
         old.name(),
-        Accounts.changeLimits(old.limits(), request.getLimitsMap()),
+        Accounts.changeLimits(
+            old.limits(), knownLimits(request.getLimitsMap(), VhostDefinition.LIMITS)),
         request.hasDescription() ? request.getDescription() : old.description(),
         request.hasTags() ? List.copyOf(request.getTags().getValuesList()) : old.tags(),
         request.hasDefaultQueueType() ? request.getDefaultQueueType() : old.defaultQueueType(),

@@ -77,7 +77,8 @@ public final class AdminServer implements AutoCloseable {
         List.of(
             new NodeTrailer(services.status().nodeId()),
             new Authorization(services, tls),
-            new MemoryInterceptor(services, new Semaphore(settings.get(AdminSettings.MAX_CALLS))));
+            new MemoryInterceptor(services, new Semaphore(settings.get(AdminSettings.MAX_CALLS))),
+            new UnknownFields());
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
             .executor(services.executor())

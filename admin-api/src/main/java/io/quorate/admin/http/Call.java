@@ -6,6 +6,7 @@ import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.definitions.JsonSyntax;
 import io.quorate.admin.service.Gathering;
@@ -15,7 +16,9 @@ import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import java.util.Collection;
 import java.util.Map;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -32,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param gathering notes the nodes and shards whose part the reply lacks
  * @param isAwaited whether the client is still connected, and there is time left for a last step
  *     and the reply
+ * @param input has checked the parameters and the outer fields of the body
  */
 record Call(
     Services services,
@@ -42,7 +46,8 @@ record Call(
     Map<String, String> headers,
     String text,
     Gathering gathering,
-    BooleanSupplier isAwaited) {
+    BooleanSupplier isAwaited,
+    Input input) {
 
   /** The parameter with which a caller does without figures. */
   static final String DISABLE_STATS = "disable_stats boolean";
@@ -88,7 +93,23 @@ record Call(
   }
 
   boolean flag(String name) {
-    return query(name).equals("true");
+    return query(name).equalsIgnoreCase("true");
+  }
+
+  /** Tells the caller of a problem that does not keep the call from succeeding. */
+  void warn(String warning) {
+    input.warnings().add(warning);
+  }
+
+  /** Returns a value that has to be one of a few. */
+  static String requireOneOf(String name, String value, Collection<String> choices) {
+    if (!choices.contains(value)) {
+      throw HttpError.badRequest(
+          "invalid %s: expected one of %s, got %s"
+              .formatted(
+                  name, new TreeSet<>(choices), JsonItem.shortened(new JsonPrimitive(value))));
+    }
+    return value;
   }
 
   /** Whether the reply needs figures whose names begin so. They cost requests to other nodes. */

@@ -15,7 +15,6 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Export and import of definitions, in RabbitMQ's format. */
@@ -58,11 +57,6 @@ record DefinitionsResource(Services services) implements Routes.Resource {
 
   /** Older scripts use it, and RabbitMQ still serves it. */
   private static final String FORMER_PATH = "/all-configuration";
-
-  static final String WARNINGS = "Quorate-Warnings";
-
-  /** Proxies refuse replies with more than 4 KiB of headers. */
-  private static final int MAX_HEADER = 2_000;
 
   @Override
   public void addTo(Routes routes) {
@@ -140,7 +134,7 @@ record DefinitionsResource(Services services) implements Routes.Resource {
             report ->
                 wantsReport && (isPlan || report.isApplied())
                     ? impact.after().thenApply(found -> Reply.ok(describe(report, found)))
-                    : CompletableFuture.completedFuture(applied(report)));
+                    : CompletableFuture.completedFuture(applied(call, report)));
   }
 
   static ImportReportView describe(ImportReport report, @Nullable ChangeImpact impact) {
@@ -154,21 +148,13 @@ record DefinitionsResource(Services services) implements Routes.Resource {
         impact);
   }
 
-  private static Reply applied(ImportReport report) {
+  private static Reply applied(Call call, ImportReport report) {
     if (!report.isApplied()) {
       throw HttpError.badRequest(
           "nothing was imported; refused: " + String.join("; ", report.refused()));
     }
-    List<String> omitted =
-        Stream.concat(report.refused().stream(), report.warnings().stream()).toList();
-    return omitted.isEmpty()
-        ? Reply.NO_CONTENT
-        : Reply.NO_CONTENT.withHeader(WARNINGS, header(omitted));
-  }
-
-  /** Clients of RabbitMQ expect no body, so a header has the warnings, as far as they fit. */
-  private static String header(List<String> texts) {
-    String text = (texts.size() + "; " + String.join("; ", texts)).replaceAll("[^ -~]", "?");
-    return text.length() <= MAX_HEADER ? text : text.substring(0, MAX_HEADER) + "...";
+    report.refused().forEach(call::warn);
+    report.warnings().forEach(call::warn);
+    return Reply.NO_CONTENT;
   }
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param path below {@code /api}. The virtual host that {@code :vhost} names has to exist, and the
  *     user to have rights in it
  * @param summary for openapi.json
- * @param query parameters of the URL, such as {@code "page integer"}; actions do not see others
+ * @param query parameters of the URL, such as {@code "page integer"}; {@link Input} judges others
  * @param body fields of the request, such as {@code "durable boolean?"}; a question mark: optional
  * @param replies by status, without errors
  */
@@ -64,12 +64,30 @@ record Endpoint(
     return method + " " + path;
   }
 
-  boolean hasField(String name) {
-    return body.stream().anyMatch(field -> field.startsWith(name + " "));
+  /** Whether no other broker has this route, so that no tool of one can call it. */
+  boolean isOwn() {
+    return path.startsWith("/quorate/") || path.startsWith("/migration");
   }
 
-  boolean hasParameter(String name) {
-    return query.stream().anyMatch(parameter -> parameter.startsWith(name + " "));
+  boolean isChange() {
+    return !method.equals(HttpMethod.GET);
+  }
+
+  /** Whether the body is a file of definitions. */
+  boolean takesFile() {
+    return operation.cost() == Operation.Cost.FILE;
+  }
+
+  List<String> fieldNames() {
+    return names(body);
+  }
+
+  List<String> parameterNames() {
+    return names(query);
+  }
+
+  private static List<String> names(List<String> declared) {
+    return declared.stream().map(one -> one.substring(0, one.indexOf(' '))).toList();
   }
 
   boolean isOfVhost() {

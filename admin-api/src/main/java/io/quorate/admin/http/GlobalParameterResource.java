@@ -63,21 +63,10 @@ record GlobalParameterResource(Services services, LocalNode node) implements Rou
     CatalogChange change =
         new CatalogChange.PutParameter(globals.check(name, call.body().table().get(field), 0));
     Reply reply = list(call).isEmpty() ? Reply.CREATED : Reply.NO_CONTENT;
-    return services
-        .changes()
-        .by(call.user())
-        .make(change, false)
-        .thenApply(
-            done ->
-                name.equals(CLUSTER_NAME)
-                    ? warn(
-                        reply,
-                        "metrics, clients and federation keep the name of the setting cluster.name")
-                    : reply);
-  }
-
-  private static Reply warn(Reply reply, String warning) {
-    return reply.withHeader(DefinitionsResource.WARNINGS, "1; " + warning);
+    if (name.equals(CLUSTER_NAME)) {
+      call.warn("metrics, clients and federation keep the name of the setting cluster.name");
+    }
+    return services.changes().by(call.user()).make(change, false).thenApply(done -> reply);
   }
 
   private CompletableFuture<?> delete(Call call) {

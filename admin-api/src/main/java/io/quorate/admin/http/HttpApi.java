@@ -71,6 +71,7 @@ public final class HttpApi implements AutoCloseable {
   private final Semaphore permits;
   private final BulkyCalls lists = new BulkyCalls(Runtime.getRuntime().maxMemory());
   private final WebServer server = new WebServer();
+  private final WarningLog warningLog = new WarningLog();
   private final List<Endpoint> endpoints;
   private int port;
 
@@ -238,7 +239,7 @@ public final class HttpApi implements AutoCloseable {
   }
 
   private void read(RoutingContext context, Endpoint endpoint) {
-    CallMemory memory = new CallMemory(services.broker().memory(), isFile(endpoint));
+    CallMemory memory = new CallMemory(services.broker().memory(), endpoint.takesFile());
     BodyReader reader = new BodyReader(context, memory, bodyLimit(endpoint), timeoutMs());
     context.addEndHandler(
         ended -> {
@@ -256,7 +257,7 @@ public final class HttpApi implements AutoCloseable {
   }
 
   private BodyReader.Limit bodyLimit(Endpoint endpoint) {
-    if (isFile(endpoint)) {
+    if (endpoint.takesFile()) {
       long bytes = CallMemory.maxDefinitionsBytes(services);
       return new BodyReader.Limit(bytes, CallMemory.whyTooLarge(bytes));
     }
@@ -265,9 +266,10 @@ public final class HttpApi implements AutoCloseable {
   }
 
   private void run(RoutingContext context, Endpoint endpoint) {
+    List<Map.Entry<String, String>> parameters = context.queryParams().entries();
     Call call;
     try {
-      call = call(context, endpoint);
+      call = call(context, endpoint, parameters);
     } catch (RefusedException | HttpError e) { // the body is no text
       Responses.fail(context, HttpError.of(e, timeoutMs()));
       return;
@@ -294,8 +296,9 @@ public final class HttpApi implements AutoCloseable {
     CompletableFuture<Reply> work =
         CompletableFuture.supplyAsync(() -> requireVhost(call, endpoint), executor)
             .thenCompose(Function.identity())
+            .thenRunAsync(() -> call.input().check(call, parameters), executor)
             .thenComposeAsync(
-                found -> isBulky ? lists.run(action, ended, timeoutMs(), executor) : action.get(),
+                checked -> isBulky ? lists.run(action, ended, timeoutMs(), executor) : action.get(),
                 executor)
             .orTimeout(longestMs, TimeUnit.MILLISECONDS);
     context.put(WORK, work);
@@ -314,6 +317,7 @@ public final class HttpApi implements AutoCloseable {
               done -> {
                 endBusy.run();
                 if (error == null) {
+                  passOnWarnings(context, call);
                   Responses.send(context, reply, rows, services.broker().memory(), executor);
                 } else {
                   Responses.fail(context, error);
@@ -322,13 +326,17 @@ public final class HttpApi implements AutoCloseable {
         });
   }
 
-  private Call call(RoutingContext context, Endpoint endpoint) {
-    Map<String, String> query = new HashMap<>();
-    for (Map.Entry<String, String> parameter : context.queryParams()) {
-      if (endpoint.hasParameter(parameter.getKey())) {
-        query.put(parameter.getKey(), parameter.getValue());
-      }
+  private void passOnWarnings(RoutingContext context, Call call) {
+    Warnings warnings = call.input().warnings();
+    if (!warnings.isEmpty()) {
+      context.response().putHeader(Warnings.HEADER, warnings.header());
+      warningLog.log(call.input().endpoint(), call.user().name(), warnings);
     }
+  }
+
+  private Call call(
+      RoutingContext context, Endpoint endpoint, List<Map.Entry<String, String>> parameters) {
+    Input input = new Input(endpoint, new Warnings());
     Map<String, String> headers = new HashMap<>();
     MultiMap given = context.request().headers();
     given.forEach((name, value) -> headers.put(name.toLowerCase(Locale.ROOT), value));
@@ -342,12 +350,13 @@ public final class HttpApi implements AutoCloseable {
         context.get("user"),
         context.request().path(),
         Map.copyOf(context.pathParams()),
-        query,
+        input.declared(parameters),
         headers,
         Bodies.text(
-            context.remove(BODY), headers.getOrDefault("content-type", ""), isFile(endpoint)),
+            context.remove(BODY), headers.getOrDefault("content-type", ""), endpoint.takesFile()),
         new Gathering(settings.millis(AdminSettings.STATS_TIMEOUT)),
-        () -> !context.response().closed() && System.nanoTime() - lastStepNanos < 0);
+        () -> !context.response().closed() && System.nanoTime() - lastStepNanos < 0,
+        input);
   }
 
   private static CompletableFuture<?> requireVhost(Call call, Endpoint endpoint) {
@@ -368,20 +377,18 @@ public final class HttpApi implements AutoCloseable {
     return endpoint.operation().kind() == Operation.Kind.SIGN_ON;
   }
 
-  private static boolean isFile(Endpoint endpoint) {
-    return endpoint.operation().cost() == Operation.Cost.FILE;
-  }
-
   /** A field that the route does not declare is left out too, because it may be a secret. */
   private static String auditedBody(Call call, Endpoint endpoint) {
-    if (isFile(endpoint)) {
+    if (endpoint.takesFile()) {
       return "";
     }
     try {
       JsonObject shown = call.body().json();
       shown
           .keySet()
-          .removeIf(field -> !endpoint.hasField(field) || endpoint.operation().isSecret(field));
+          .removeIf(
+              field ->
+                  !endpoint.fieldNames().contains(field) || endpoint.operation().isSecret(field));
       return shown.toString();
     } catch (RuntimeException e) {
       return ""; // the reply says what is wrong with it

@@ -307,14 +307,15 @@ record MessageResource(Services services) implements Routes.Resource {
             call.vhost(),
             call.exchange("exchange"),
             body.text("routing_key", ""),
-            knownProperties(body.item("properties")),
+            knownProperties(call, body.item("properties")),
             payload(body),
             false)
         .thenApply(queues -> new RoutedView(!queues.isEmpty()));
   }
 
   /** RabbitMQ ignores others, and writes an empty table as an empty array. */
-  private static Map<String, Object> knownProperties(JsonItem given) {
+  private static Map<String, Object> knownProperties(Call call, JsonItem given) {
+    call.input().checkFields(given, Messages.PROPERTIES);
     Map<String, Object> properties = given.table();
     properties.keySet().retainAll(Messages.PROPERTIES);
     properties.replace("headers", List.of(), Map.of());
@@ -322,7 +323,9 @@ record MessageResource(Services services) implements Routes.Resource {
   }
 
   private static ByteString payload(JsonItem body) {
-    return body.text("payload_encoding", "string").equals("base64")
+    String encoding = body.text("payload_encoding", "string");
+    return Call.requireOneOf("payload_encoding", encoding, List.of("string", "base64"))
+            .equals("base64")
         ? body.base64("payload")
         : ByteString.copyFromUtf8(body.text("payload", ""));
   }

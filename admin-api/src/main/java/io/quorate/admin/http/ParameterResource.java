@@ -128,9 +128,13 @@ record ParameterResource(Services services) implements Routes.Resource {
     requireAdministrator(call);
     JsonItem body = call.body().require("value");
     if (call.path("component").equals(OPERATOR_POLICY)) {
+      call.input()
+          .checkFields(
+              body.item("value"), List.of("pattern", "definition", "priority", "apply-to"));
       return new PolicyResource(services, true).put(call, call.path("name"), body.item("value"));
     }
     boolean isNew = all(call).isEmpty();
+    call.input().checkFields(body.item("value"), VhostDefinition.LIMITS);
     Map<String, Long> limits = body.limits("value");
     return services
         .changes()

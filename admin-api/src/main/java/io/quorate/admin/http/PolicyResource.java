@@ -10,18 +10,14 @@ import io.quorate.admin.service.Services;
 import io.quorate.admin.service.impact.PolicyImpact;
 import io.quorate.admin.v1.ChangeImpact;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
-import io.quorate.raftqueue.system.PlainText;
+import io.quorate.raftqueue.api.problems.UnusedSettings;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Policies, or operator policies. */
 record PolicyResource(Services services, boolean isOperator) implements Routes.Resource {
-
-  private static final Logger LOG = LoggerFactory.getLogger(PolicyResource.class);
 
   record PolicyView(String vhost, String name, @Json.Inline Rule rule) {}
 
@@ -63,9 +59,7 @@ record PolicyResource(Services services, boolean isOperator) implements Routes.R
         .put("/quorate/v1" + one, set, "sets one of the " + name + ", and says what that removes")
         .query("dry_run boolean")
         .body("pattern string", "definition object", "priority integer?", "apply-to string?")
-        .oneLater(
-            ChangeImpact.class,
-            call -> impactOf(call).put(toPolicy(call, call.path("policy"), definitionIn(call))));
+        .oneLater(ChangeImpact.class, this::putWithImpact);
     routes
         .delete(
             "/quorate/v1" + one,
@@ -115,15 +109,31 @@ record PolicyResource(Services services, boolean isOperator) implements Routes.R
   }
 
   private PolicyDefinition toPolicy(Call call, String name, JsonItem item) {
-    return new PolicyItem(item, warning -> LOG.warn("{}", PlainText.printable(warning)))
-        .toPolicy(call.vhost(), name, isOperator);
+    return new PolicyItem(item, call::warn).toPolicy(call.vhost(), name, isOperator);
   }
 
   /** Completes with whether the policy is new. */
   CompletableFuture<Boolean> put(Call call, String name, JsonItem item) {
     boolean isNew = services.policies().find(call.vhost(), name, isOperator) == null;
     PolicyDefinition policy = toPolicy(call, name, item);
-    return services.policies().put(call.user(), policy, false).thenApply(done -> isNew);
+    return withWarnings(call, policy, services.policies().put(call.user(), policy, false))
+        .thenApply(done -> isNew);
+  }
+
+  private CompletableFuture<ChangeImpact> putWithImpact(Call call) {
+    PolicyDefinition policy = toPolicy(call, call.path("policy"), definitionIn(call));
+    return withWarnings(call, policy, impactOf(call).put(policy));
+  }
+
+  /** The change comes first, because only a valid policy can be matched against queues. */
+  private <T> CompletableFuture<T> withWarnings(
+      Call call, PolicyDefinition policy, CompletableFuture<T> change) {
+    return change.thenApplyAsync(
+        result -> {
+          new UnusedSettings(call.catalog()).warningsOf(policy).forEach(call::warn);
+          return result;
+        },
+        services.executor());
   }
 
   private CompletableFuture<PolicyDefinition> findToDelete(Call call) {

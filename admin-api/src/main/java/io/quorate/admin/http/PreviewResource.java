@@ -80,7 +80,9 @@ final class PreviewResource implements Routes.Resource {
     if (problem != null) {
       throw HttpError.badRequest("invalid pattern: " + problem);
     }
-    String appliesTo = call.query().getOrDefault("apply-to", "all");
+    String appliesTo =
+        Call.requireOneOf(
+            "apply-to", call.query().getOrDefault("apply-to", "all"), PolicyDefinition.TARGETS);
     var policy = new PolicyDefinition(call.vhost(), "", false, pattern, appliesTo, 0, Map.of());
     return RouteView.of(call.catalog().queuesOf(policy));
   }

@@ -160,7 +160,9 @@ record StreamResource(Services services) implements Routes.Resource {
   }
 
   private static TrackingView describe(Call call, StreamTracking tracking) {
-    String type = call.query("type");
+    String type =
+        Call.requireOneOf(
+            "type", call.query().getOrDefault("type", "all"), List.of("all", "offset", "writer"));
     Map<String, Object> writers = new TreeMap<>();
     tracking
         .lastIds()

@@ -8,7 +8,6 @@ import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.rights.PasswordHash;
-import io.quorate.raftqueue.system.PlainText;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -17,8 +16,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Users and their limits. */
 record UserResource(Services services) implements Routes.Resource {
@@ -39,8 +36,6 @@ record UserResource(Services services) implements Routes.Resource {
 
   /** Lets a change take the last administrator away. */
   private static final String FORCE = "force";
-
-  private static final Logger LOG = LoggerFactory.getLogger(UserResource.class);
 
   @Override
   public void addTo(Routes routes) {
@@ -83,6 +78,7 @@ record UserResource(Services services) implements Routes.Resource {
         .put(one, Operation.PUT_USER, "creates or changes a user")
         .query(FORCE + " boolean")
         .body(fields)
+        .body("limits object?", "administrator boolean?")
         .created(this::put);
     routes
         .delete(one, Operation.DELETE_USER, "deletes a user")
@@ -165,7 +161,8 @@ record UserResource(Services services) implements Routes.Resource {
     if (body.has("password") && body.has("password_hash")) {
       throw HttpError.badRequest("expected password or password_hash, got both");
     }
-    return new UserItem(body, "", warning -> LOG.warn("{}", PlainText.printable(warning)));
+    call.input().checkFields(body.item("limits"), UserDefinition.LIMITS);
+    return new UserItem(body, "", call::warn);
   }
 
   private CompletableFuture<?> create(Call call) {
@@ -225,6 +222,7 @@ record UserResource(Services services) implements Routes.Resource {
   }
 
   private CompletableFuture<?> setLimit(Call call, long value) {
+    call.input().checkName("limit", call.path("limit"), UserDefinition.LIMITS);
     Map<String, Long> changed = Map.of(call.path("limit"), value);
     return services
         .changes()

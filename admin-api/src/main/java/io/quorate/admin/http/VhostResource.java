@@ -66,6 +66,7 @@ record VhostResource(Services services) implements Routes.Resource {
             "default_queue_type string?",
             "tracing boolean?",
             "retry_counts string?")
+        .body("protected_from_deletion boolean?", "limits object?", "metadata object?")
         .created(this::put);
     routes
         .delete(
@@ -136,6 +137,11 @@ record VhostResource(Services services) implements Routes.Resource {
   }
 
   private CompletableFuture<Boolean> put(Call call) {
+    call.input().checkFields(call.body().item("limits"), VhostDefinition.LIMITS);
+    call.input()
+        .checkFields(
+            call.body().item("metadata"),
+            List.of("description", "tags", "default_queue_type", "protected_from_deletion"));
     return services
         .accounts()
         .putVhost(
@@ -183,6 +189,7 @@ record VhostResource(Services services) implements Routes.Resource {
   }
 
   private CompletableFuture<?> setLimit(Call call, long value) {
+    call.input().checkName("limit", call.path("limit"), VhostDefinition.LIMITS);
     Map<String, Long> changed = Map.of(call.path("limit"), value);
     return services
         .changes()

@@ -47,7 +47,8 @@ class ListingTest {
     Map<String, String> query =
         Map.of("page", "2", "page_size", "3", "sort", "size", "sort_reverse", "true");
     Call call =
-        new Call(null, user, "", Map.of(), query, Map.of(), "", new Gathering(1_000), () -> true);
+        new Call(
+            null, user, "", Map.of(), query, Map.of(), "", new Gathering(1_000), () -> true, null);
     List<Integer> described = new ArrayList<>();
     Reply reply =
         new Listing<>(
@@ -100,7 +101,16 @@ class ListingTest {
     UserDefinition user = new UserDefinition("u", null, Set.of(), Map.of(), Map.of(), 1);
     Call call =
         new Call(
-            null, user, "", Map.of(), Map.of(), Map.of(), "", new Gathering(1_000), () -> true);
+            null,
+            user,
+            "",
+            Map.of(),
+            Map.of(),
+            Map.of(),
+            "",
+            new Gathering(1_000),
+            () -> true,
+            null);
 
     Reply reply = Listing.of(call, views).join();
     List<JsonObject> part = Objects.requireNonNull(reply.parts()).get().join();

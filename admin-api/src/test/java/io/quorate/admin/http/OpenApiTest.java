@@ -142,12 +142,18 @@ class OpenApiTest {
             endpoint.summary(),
             "x-tag",
             endpoint.operation().right().tag(),
+            "x-strict",
+            endpoint.isOwn() ? true : null,
             "security",
             isOpen ? List.of() : null,
             "parameters",
             parameters);
     if (!endpoint.body().isEmpty()) {
-      operation.add("requestBody", Json.object("content", content(schema(endpoint.body()))));
+      JsonObject body = schema(endpoint.body());
+      if (endpoint.isOwn()) {
+        body.addProperty("additionalProperties", false);
+      }
+      operation.add("requestBody", Json.object("content", content(body)));
     }
     JsonObject replies = new JsonObject();
     new TreeMap<>(endpoint.replies())

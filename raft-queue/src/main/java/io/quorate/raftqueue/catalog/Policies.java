@@ -16,7 +16,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -34,10 +33,6 @@ final class Policies {
   private record SharedPattern(PolicyPattern pattern, int users) {}
 
   private static final String EXCHANGES = "exchanges";
-
-  /** What a policy can apply to. */
-  static final Set<String> TARGETS =
-      Set.of("all", "queues", "classic_queues", "quorum_queues", "streams", EXCHANGES);
 
   /** A comparison with a version that is further back looks at all policies. */
   static final int KNOWN_CHANGES = 1_000;

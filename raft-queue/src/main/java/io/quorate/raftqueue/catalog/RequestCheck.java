@@ -13,8 +13,6 @@ import io.quorate.raftqueue.pattern.NamePattern;
 import io.quorate.raftqueue.pattern.PolicyPatternCost;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -23,15 +21,6 @@ import org.jspecify.annotations.Nullable;
  * each version of this product, and of Java.
  */
 public final class RequestCheck {
-
-  private static final Set<String> USER_LIMITS =
-      new TreeSet<>(Set.of(UserDefinition.MAX_CONNECTIONS, UserDefinition.MAX_CHANNELS));
-  private static final Set<String> VHOST_LIMITS =
-      new TreeSet<>(
-          Set.of(
-              VhostDefinition.MAX_CONNECTIONS,
-              VhostDefinition.MAX_QUEUES,
-              VhostDefinition.MAX_BYTES));
 
   private RequestCheck() {}
 
@@ -88,7 +77,7 @@ public final class RequestCheck {
   private static @Nullable Refused checkVhost(VhostDefinition vhost) {
     String type = vhost.defaultQueueType();
     return type == null || QueueArguments.isDefaultType(type)
-        ? checkLimits("vhost", vhost.name(), vhost.limits(), VHOST_LIMITS)
+        ? checkLimits("vhost", vhost.name(), vhost.limits(), VhostDefinition.LIMITS)
         : Refusals.precondition(
             "invalid default queue type of vhost '%s': expected classic or quorum, got %s"
                 .formatted(vhost.name(), type));
@@ -113,7 +102,7 @@ public final class RequestCheck {
         }
       }
     }
-    return checkLimits("user", user.name(), user.limits(), USER_LIMITS);
+    return checkLimits("user", user.name(), user.limits(), UserDefinition.LIMITS);
   }
 
   /** Names replace them, which are no expressions. */
@@ -129,7 +118,7 @@ public final class RequestCheck {
   }
 
   private static @Nullable Refused checkLimits(
-      String kind, String name, Map<String, Long> limits, Set<String> known) {
+      String kind, String name, Map<String, Long> limits, List<String> known) {
     for (Map.Entry<String, Long> limit : limits.entrySet()) {
       if (!known.contains(limit.getKey()) || limit.getValue() < 0) {
         return Refusals.precondition(

@@ -194,11 +194,14 @@ final class Validity {
     if (patternProblem != null) {
       return invalid(policy, "its pattern", patternProblem);
     }
-    if (!Policies.TARGETS.contains(policy.appliesTo())) {
+    if (!PolicyDefinition.TARGETS.contains(policy.appliesTo())) {
       return invalid(
           policy,
           "apply-to",
-          "expected one of " + new TreeSet<>(Policies.TARGETS) + ", got " + policy.appliesTo());
+          "expected one of "
+              + new TreeSet<>(PolicyDefinition.TARGETS)
+              + ", got "
+              + policy.appliesTo());
     }
     if (policy.settings().isEmpty()) {
       return invalid(policy, "its settings", "expected at least one");

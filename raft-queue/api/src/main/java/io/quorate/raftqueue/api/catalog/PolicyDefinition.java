@@ -83,6 +83,10 @@ public record PolicyDefinition(
   /** Names the exchange for unroutable messages. The argument of an exchange has the same name. */
   public static final String ALTERNATE = "alternate-exchange";
 
+  /** The values of {@link #appliesTo}. */
+  public static final Set<String> TARGETS =
+      Set.of("all", "queues", "classic_queues", "quorum_queues", "streams", "exchanges");
+
   public static final String UPSTREAM = "federation-upstream";
   public static final String UPSTREAM_SET = "federation-upstream-set";
   public static final String UPSTREAM_PATTERN = "federation-upstream-pattern";

@@ -41,6 +41,9 @@ public record UserDefinition(
   public static final String MAX_CONNECTIONS = "max-connections";
   public static final String MAX_CHANNELS = "max-channels";
 
+  /** The names of all limits, sorted. */
+  public static final List<String> LIMITS = List.of(MAX_CHANNELS, MAX_CONNECTIONS);
+
   /** The revision of a user that must not exist. */
   public static final long NEW = 0;
 

@@ -42,6 +42,9 @@ public record VhostDefinition(
   /** The quota for the messages of all its queues and streams; from level 2 on. */
   public static final String MAX_BYTES = "max-bytes";
 
+  /** The names of all limits, sorted. */
+  public static final List<String> LIMITS = List.of(MAX_BYTES, MAX_CONNECTIONS, MAX_QUEUES);
+
   /** The revision of a virtual host that must not exist. */
   public static final long NEW = 0;
 
