@@ -23,7 +23,7 @@ import java.util.function.LongSupplier;
 /** A stream connection without a socket, whose timers a test runs. */
 final class StubbedStreamClient implements ClientSocket {
 
-  private static final Peer PEER = new Peer("", "test", true, false, () -> null);
+  private static final Peer PEER = new Peer("", "test", () -> true, false, () -> null);
 
   final StreamConnection connection;
   private final FrameReader reader = new FrameReader();

@@ -19,6 +19,7 @@ import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.Admission;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
+import io.quorate.raftqueue.api.access.ClientOrigin;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.tls.ServerTls;
@@ -86,10 +87,7 @@ final class Authorization implements ServerInterceptor {
             method.getFullMethodName().replace(PACKAGE, ""),
             operationOf(method),
             new AdminLogin.Client(
-                header,
-                header == null ? certified(call) : null,
-                address(call, Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
-                isLocal(call)));
+                header, header == null ? certified(call) : null, origin(call, headers)));
     AtomicReference<@Nullable Message> request = new AtomicReference<>();
     AtomicReference<@Nullable UserDefinition> user = new AtomicReference<>();
     Context context = Context.current().withValues(CALLER, caller, REQUEST, request, USER, user);
@@ -204,11 +202,11 @@ final class Authorization implements ServerInterceptor {
     return Objects.requireNonNull(USER.get().get(), "the request is not complete");
   }
 
-  /** Whether the caller is on this machine. */
-  static boolean isLocal(ServerCall<?, ?> call) {
-    return AdminLogin.isLocal(
+  private static ClientOrigin origin(ServerCall<?, ?> call, Metadata headers) {
+    return new ClientOrigin(
         address(call, Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
-        address(call, Grpc.TRANSPORT_ATTR_LOCAL_ADDR));
+        address(call, Grpc.TRANSPORT_ATTR_LOCAL_ADDR),
+        headers.keys().stream().anyMatch(ClientOrigin::isProxyHeader));
   }
 
   private @Nullable String certified(ServerCall<?, ?> call) {

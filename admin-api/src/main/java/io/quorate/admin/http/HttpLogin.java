@@ -5,11 +5,13 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.quorate.admin.service.AdminLogin;
 import io.quorate.admin.service.LoginRefusedException;
 import io.quorate.admin.service.Right;
+import io.quorate.raftqueue.api.access.ClientOrigin;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.tls.ServerTls;
 import io.vertx.core.http.Cookie;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpVersion;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.ext.web.RoutingContext;
 import java.io.IOException;
@@ -68,7 +70,7 @@ final class HttpLogin {
     }
     return session.credentials() == null
         ? client
-        : new AdminLogin.Client(session.credentials(), null, client.from(), client.isLocal());
+        : new AdminLogin.Client(session.credentials(), null, client.origin());
   }
 
   /** Browsers ask for a password after this header, and some clients send theirs only then. */
@@ -82,14 +84,15 @@ final class HttpLogin {
 
   private AdminLogin.Client client(HttpServerRequest request) {
     String header = request.getHeader("authorization");
-    InetSocketAddress from = address(request.remoteAddress());
     return new AdminLogin.Client(
         header,
         header == null && tls != null && request.isSSL()
             ? login.findCertified(tls, request.sslSession())
             : null,
-        from,
-        AdminLogin.isLocal(from, address(request.localAddress())));
+        new ClientOrigin(
+            address(request.remoteAddress()),
+            address(request.localAddress()),
+            ClientOrigin.showsProxy(request.version() == HttpVersion.HTTP_1_0, request.headers())));
   }
 
   /** The credentials of a call that its session has authorized; null for other calls. */

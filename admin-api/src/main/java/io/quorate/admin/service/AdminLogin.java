@@ -6,6 +6,7 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CurrentCatalog;
 import io.quorate.raftqueue.api.access.AuditLog;
 import io.quorate.raftqueue.api.access.ClientNetwork;
+import io.quorate.raftqueue.api.access.ClientOrigin;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -35,13 +36,9 @@ public final class AdminLogin {
    *
    * @param header {@code authorization}; null without one
    * @param certified the user of the client's certificate; null without one, or with a header
-   * @param isLocal whether it is on this machine
+   * @param origin where it is
    */
-  public record Client(
-      @Nullable String header,
-      @Nullable String certified,
-      @Nullable InetSocketAddress from,
-      boolean isLocal) {
+  public record Client(@Nullable String header, @Nullable String certified, ClientOrigin origin) {
 
     /** As it says itself; empty for the operator. */
     public String name() {
@@ -50,6 +47,7 @@ public final class AdminLogin {
     }
 
     public String host() {
+      InetSocketAddress from = origin.from();
       return from == null ? "" : from.getAddress().getHostAddress();
     }
 
@@ -59,6 +57,7 @@ public final class AdminLogin {
     }
 
     private String network() {
+      InetSocketAddress from = origin.from();
       return from == null ? "" : ClientNetwork.of(from.getAddress());
     }
   }
@@ -99,13 +98,6 @@ public final class AdminLogin {
         : null;
   }
 
-  /** Whether a client with this address is on this machine. */
-  public static boolean isLocal(@Nullable InetSocketAddress from, @Nullable InetSocketAddress to) {
-    return from != null
-        && (from.getAddress().isLoopbackAddress()
-            || (to != null && from.getAddress().equals(to.getAddress())));
-  }
-
   /**
    * The user of a client; the operator has no name. Fails with {@link LoginRefusedException}
    * without valid credentials, and with ACCESS_REFUSED without a tag for the right.
@@ -137,7 +129,7 @@ public final class AdminLogin {
     String header = client.header();
     if (header != null && header.startsWith(Credentials.OPERATOR)) {
       // the token would work for everyone who reads it on its way
-      return client.isLocal()
+      return client.origin().isLocal()
               && key.accepts(
                   header.substring(Credentials.OPERATOR.length()), System.currentTimeMillis())
           ? CompletableFuture.completedFuture(OPERATOR_USER)
@@ -230,7 +222,7 @@ public final class AdminLogin {
 
   /** Whether a user may log in from this machine only, and the client is on another. */
   private boolean isElsewhere(String user, Client client) {
-    return settings.get(AdminSettings.LOOPBACK_USERS).contains(user) && !client.isLocal();
+    return settings.get(AdminSettings.LOOPBACK_USERS).contains(user) && !client.origin().isLocal();
   }
 
   private static <T> CompletableFuture<T> refuse(Client client, String call, String reason) {

@@ -3,12 +3,14 @@ package io.quorate.frontend.server;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
 import io.quorate.raftqueue.api.access.ClientNetwork;
+import io.quorate.raftqueue.api.access.ClientOrigin;
 import java.net.InetSocketAddress;
 
 /**
  * The two ends of a client's connection: as its proxy tells them, or those of the socket.
  *
- * @param isProxied whether a header of the PROXY protocol came first
+ * @param isProxied whether a header of the PROXY protocol came first, or the request for a
+ *     WebSocket showed a proxy
  */
 record ClientAddress(InetSocketAddress remote, InetSocketAddress local, boolean isProxied) {
 
@@ -29,9 +31,12 @@ record ClientAddress(InetSocketAddress remote, InetSocketAddress local, boolean 
     channel.attr(KEY).set(this);
   }
 
-  /** The loopback address in a header is that of the proxy's machine, or a lie. */
+  ClientAddress behindProxy() {
+    return new ClientAddress(remote, local, true);
+  }
+
   boolean isLoopback() {
-    return !isProxied && remote.getAddress().isLoopbackAddress();
+    return new ClientOrigin(remote, local, isProxied).isLoopback();
   }
 
   /** See {@link ClientNetwork}. */

@@ -159,7 +159,7 @@ final class ProxyProtocol {
   private static ClientAddress toAddress(HAProxyMessage header, ClientAddress socket) {
     AddressFamily family = header.proxiedProtocol().addressFamily();
     if (family != AddressFamily.AF_IPv4 && family != AddressFamily.AF_IPv6) {
-      return new ClientAddress(socket.remote(), socket.local(), true);
+      return socket.behindProxy();
     }
     return new ClientAddress(
         toAddress(header.sourceAddress(), header.sourcePort()),

@@ -108,7 +108,12 @@ final class SocketHandler extends ChannelInboundHandlerAdapter {
                 : keys.user(
                     tls.engine().getSession(),
                     name -> context.broker().catalog().user(name) != null);
-    return new Peer(address.network(), address.toString(), address.isLoopback(), tls != null, user);
+    return new Peer(
+        address.network(),
+        address.toString(),
+        () -> ClientAddress.of(ctx.channel()).isLoopback(),
+        tls != null,
+        user);
   }
 
   /** Passes on the client's connection unless its socket is closed; on the event loop. */

@@ -32,6 +32,7 @@ import io.netty.handler.codec.http.websocketx.WebSocketServerProtocolHandler;
 import io.netty.util.NetUtil;
 import io.netty.util.ReferenceCountUtil;
 import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.raftqueue.api.access.ClientOrigin;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.nio.charset.StandardCharsets;
@@ -110,6 +111,10 @@ final class WebSockets extends ChannelInboundHandlerAdapter {
 
     @Override
     protected void channelRead0(ChannelHandlerContext ctx, FullHttpRequest request) {
+      if (ClientOrigin.showsProxy(
+          request.protocolVersion().equals(HttpVersion.HTTP_1_0), request.headers())) {
+        ClientAddress.of(ctx.channel()).behindProxy().attachTo(ctx.channel());
+      }
       String problem = problem(request, ClientAddress.of(ctx.channel()));
       if (problem == null) {
         ctx.pipeline().remove(this);

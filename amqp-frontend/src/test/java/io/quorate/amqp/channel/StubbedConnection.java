@@ -130,7 +130,7 @@ final class StubbedConnection {
         new Connection(
             context,
             stub(Transport.class, (proxy, method, arguments) -> onTransport(method, arguments)),
-            new Peer("", "test", true, false, () -> null),
+            new Peer("", "test", () -> true, false, () -> null),
             decoder,
             Channel::new);
     login(capabilities);

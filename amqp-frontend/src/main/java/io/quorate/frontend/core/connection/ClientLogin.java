@@ -155,7 +155,8 @@ public final class ClientLogin {
   }
 
   private boolean isLocalUserElsewhere(String user) {
-    return context.settings().get(AmqpSettings.LOOPBACK_USERS).contains(user) && !peer.loopback();
+    return context.settings().get(AmqpSettings.LOOPBACK_USERS).contains(user)
+        && !peer.loopback().getAsBoolean();
   }
 
   private Login refuseLocalUser(String user) {

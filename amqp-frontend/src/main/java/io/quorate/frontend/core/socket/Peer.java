@@ -1,5 +1,6 @@
 package io.quorate.frontend.core.socket;
 
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -8,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param network see {@link io.quorate.raftqueue.api.access.ClientNetwork}
  * @param address with the port, for logs
- * @param loopback whether it is on this machine
+ * @param loopback whether it is on this machine, after the handshake of a WebSocket
  * @param encrypted whether the connection uses TLS
  * @param certifiedUser the user that the client's certificate names, after the handshake of TLS;
  *     null without one
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public record Peer(
     String network,
     String address,
-    boolean loopback,
+    BooleanSupplier loopback,
     boolean encrypted,
     Supplier<@Nullable String> certifiedUser) {
 
