@@ -4,7 +4,7 @@ import packages
 import rabbitmq
 from applications import STEADY, USERS
 from checks import LOG, require, wait_for
-from cluster import FOUNDERS, OPERATOR, VHOST, password_of
+from cluster import FOUNDERS, OPERATOR, SCRAPER, VHOST, password_of
 from life import Life
 from manual import quote
 from network import address
@@ -37,6 +37,8 @@ def install(life: Life) -> None:
         f"echo {password_of(OPERATOR)} >/root/password",
         quote("install", "quorate user add alice --tag administrator") + " --password-file /root/password",
         quote("install", "quorate user grant alice /"),
+        f"echo {password_of(SCRAPER)} >/root/prometheus.password",
+        quote("metrics", "quorate user add prometheus --tag monitoring --password-file prometheus.password", {"prometheus.password": "/root/prometheus.password"}),
     ]))
     life.cluster.await_health()
     life.cluster.run(quote("production", "quorate vhost add accounting --limit max-queues=1000", {"accounting": VHOST}))

@@ -14,6 +14,7 @@ from state import State
 FOUNDERS = (1, 2, 3)
 VHOST = "shop"
 OPERATOR = "alice"
+SCRAPER = "prometheus"
 
 
 def password_of(user: str) -> str:

@@ -12,6 +12,7 @@ from typing import Any
 import yaml
 from alert_rules import list_rules, make_fast_copies
 from checks import wait_for
+from cluster import SCRAPER, password_of
 from network import fetch
 from processes import Daemon, run
 
@@ -55,7 +56,8 @@ class Prometheus:
         (self.directory / "prometheus.yaml").write_text(yaml.safe_dump({
             "global": {"scrape_interval": "5s", "scrape_timeout": "5s", "evaluation_interval": "5s"},
             "rule_files": ["alerts.yaml", "fast.yaml"],
-            "scrape_configs": [{"job_name": "quorate", "static_configs": [{"targets": self.targets}]}],
+            "scrape_configs": [{"job_name": "quorate", "static_configs": [{"targets": self.targets}],
+                                "basic_auth": {"username": SCRAPER, "password": password_of(SCRAPER)}}],
         }))
         run("promtool", "check", "config", self.directory / "prometheus.yaml")
 

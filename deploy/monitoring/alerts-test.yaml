@@ -157,6 +157,68 @@ tests:
           - {labels: '{job="drained", alertname="QuorateNodeDrained"}', value: 1}
           - {labels: '{job="certificate", alertname="QuorateCertificateEnds"}', value: 1}
 
+  - name: the alerts about queues fire from the sums if the scraper has no login
+    interval: 1m
+    input_series:
+      - {series: 'quorate_build{job="healthy", instance="a", version="1"}', values: 1x40}
+      # A backlog that does not grow loses its consumer, and one consumer times out once.
+      - {series: 'quorate_troubled_queues_ready{job="healthy", instance="a", kind="no_consumer"}', values: 0x24 5000x15}
+      - {series: 'quorate_troubled_queues{job="healthy", instance="a", kind="consumer_timeout"}', values: 0x34 1x5}
+      - {series: 'quorate_troubled_queues{job="healthy", instance="a", kind="old_messages"}', values: 0x40}
+
+      - {series: 'quorate_troubled_queues{job="unread", instance="a", kind="no_consumer"}', values: 1x40}
+      - {series: 'quorate_troubled_queues_ready{job="unread", instance="a", kind="no_consumer"}', values: 2000+100x40}
+      - {series: 'quorate_troubled_queues{job="slow", instance="a", kind="growing"}', values: 1x40}
+      - {series: 'quorate_troubled_queues_ready{job="slow", instance="a", kind="growing"}', values: 2000+100x40}
+      - {series: 'quorate_troubled_queues{job="hanging", instance="a", kind="consumer_timeout"}', values: 1x40}
+      - {series: 'quorate_troubled_queues{job="letters", instance="a", kind="dead_letters_wait"}', values: 1x40}
+      - {series: 'quorate_troubled_queues{job="old", instance="a", kind="old_messages"}', values: 1x40}
+      - {series: 'quorate_troubled_queues{job="full", instance="a", kind="refusing"}', values: 1x40}
+      # With a login, each alert fires once, and names its queue.
+      - {series: 'quorate_queue_ready{job="login", instance="a", vhost="/", queue="orders"}', values: 2000+100x40}
+      - {series: 'quorate_troubled_queues{job="login", instance="a", kind="no_consumer"}', values: 1x40}
+      - {series: 'quorate_queue_problem{job="login", instance="a", vhost="/", queue="orders", kind="no_consumer"}', values: 1x40}
+      - {series: 'quorate_troubled_queues_ready{job="login", instance="a", kind="no_consumer"}', values: 2000+100x40}
+      - {series: 'quorate_troubled_queues{job="login", instance="a", kind="growing"}', values: 1x40}
+      - {series: 'quorate_queue_problem{job="login", instance="a", vhost="/", queue="orders", kind="growing"}', values: 1x40}
+      - {series: 'quorate_troubled_queues_ready{job="login", instance="a", kind="growing"}', values: 2000+100x40}
+      - {series: 'quorate_troubled_queues{job="login", instance="a", kind="consumer_timeout"}', values: 1x40}
+      - {series: 'quorate_queue_problem{job="login", instance="a", vhost="/", queue="orders", kind="consumer_timeout"}', values: 1x40}
+      - {series: 'quorate_troubled_queues{job="login", instance="a", kind="dead_letters_wait"}', values: 1x40}
+      - {series: 'quorate_queue_problem{job="login", instance="a", vhost="/", queue="orders", kind="dead_letters_wait"}', values: 1x40}
+      - {series: 'quorate_troubled_queues{job="login", instance="a", kind="old_messages"}', values: 1x40}
+      - {series: 'quorate_queue_problem{job="login", instance="a", vhost="/", queue="orders", kind="old_messages"}', values: 1x40}
+      - {series: 'quorate_troubled_queues{job="login", instance="a", kind="refusing"}', values: 1x40}
+      - {series: 'quorate_queue_problem{job="login", instance="a", vhost="/", queue="orders", kind="refusing"}', values: 1x40}
+    promql_expr_test:
+      - expr: count by (job, alertname, queue) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{job="unread", alertname="QuorateQueueWithoutConsumers"}', value: 1}
+          - {labels: '{job="slow", alertname="QuorateQueueGrows"}', value: 1}
+          - {labels: '{job="hanging", alertname="QuorateConsumersHang"}', value: 1}
+          - {labels: '{job="letters", alertname="QuorateDeadLettersWait"}', value: 1}
+          - {labels: '{job="old", alertname="QuorateOldMessages"}', value: 1}
+          - {labels: '{job="full", alertname="QuorateQueueLosesMessages"}', value: 1}
+          - {labels: '{job="login", alertname="QuorateQueueWithoutConsumers", queue="orders"}', value: 1}
+          - {labels: '{job="login", alertname="QuorateQueueGrows", queue="orders"}', value: 1}
+          - {labels: '{job="login", alertname="QuorateConsumersHang", queue="orders"}', value: 1}
+          - {labels: '{job="login", alertname="QuorateDeadLettersWait", queue="orders"}', value: 1}
+          - {labels: '{job="login", alertname="QuorateOldMessages", queue="orders"}', value: 1}
+          - {labels: '{job="login", alertname="QuorateQueueLosesMessages", queue="orders"}', value: 1}
+    alert_rule_test:
+      - alertname: QuorateDeadLettersWait
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {job: letters, severity: warning}
+            exp_annotations:
+              summary: "letters: no queue takes the dead letters of a queue."
+              description: Bind a queue to its dead-letter exchange, or make room in that queue (docs/dead-letters.md).
+          - exp_labels: {job: login, vhost: /, queue: orders, severity: warning}
+            exp_annotations:
+              summary: "login: no queue takes the dead letters of queue orders in /."
+              description: Bind a queue to its dead-letter exchange, or make room in that queue (docs/dead-letters.md).
+
   - name: messages in the trash fire their own alert until they are restored, and count as dropped only without a trash
     interval: 1m
     input_series:

@@ -1,5 +1,6 @@
 # Alerts for Prometheus, see docs/metrics.md. Each cluster has to be a job of its own.
 # Keep the files in deploy/monitoring and in the Helm chart equal. With a link, a copy of either directory would not work.
+# An alert about queues has two parts. The first names the queue. The second fires from the sums of a node whose scraper has no login.
 groups:
   - name: quorate
     rules:
@@ -230,48 +231,59 @@ groups:
           max by (job, vhost, queue) (quorate_queue_ready) > 1000
           and max by (job, vhost, queue) (quorate_queue_ready) > max by (job, vhost, queue) (quorate_queue_ready offset 15m)
           and max by (job, vhost, queue) (max_over_time(quorate_queue_problem{kind="no_consumer"}[5m]))
+          or sum by (job) (max_over_time(quorate_troubled_queues_ready{kind="no_consumer"}[5m]) unless on (job, instance) max_over_time(quorate_queue_problem[5m])) > 1000
+          and sum by (job) (max_over_time(quorate_troubled_queues_ready{kind="no_consumer"}[5m]) unless on (job, instance) max_over_time(quorate_queue_problem[5m]))
+            > sum by (job) (max_over_time(quorate_troubled_queues_ready{kind="no_consumer"}[5m] offset 10m) unless on (job, instance) max_over_time(quorate_queue_problem[5m]))
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: queue {{ $labels.queue }} in {{ $labels.vhost }} grows and has no consumers."
+          summary: "{{ $labels.job }}: {{ with $labels.queue }}queue {{ . }} in {{ $labels.vhost }}{{ else }}a queue{{ end }} grows and has no consumers."
           description: Start its consumers, delete the queue, or limit its length or the age of its messages by a policy (docs/admin.md).
 
       - alert: QuorateQueueGrows
         expr: |
           max by (job, vhost, queue) (quorate_queue_ready) > max by (job, vhost, queue) (quorate_queue_ready offset 15m)
           and max by (job, vhost, queue) (max_over_time(quorate_queue_problem{kind=~"growing|held_back|requeuing|consumer_stuck|consumer_timeout|unacked_limit"}[5m]))
+          or sum by (job) (max_over_time(quorate_troubled_queues_ready{kind=~"growing|held_back|requeuing|consumer_stuck|consumer_timeout|unacked_limit"}[5m]) unless on (job, instance) max_over_time(quorate_queue_problem[5m]))
+            > sum by (job) (max_over_time(quorate_troubled_queues_ready{kind=~"growing|held_back|requeuing|consumer_stuck|consumer_timeout|unacked_limit"}[5m] offset 10m) unless on (job, instance) max_over_time(quorate_queue_problem[5m]))
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: queue {{ $labels.queue }} in {{ $labels.vhost }} grows although it has consumers."
+          summary: "{{ $labels.job }}: {{ with $labels.queue }}queue {{ . }} in {{ $labels.vhost }}{{ else }}a queue{{ end }} grows although it has consumers."
           description: >-
             "quorate queue show" names the cause, such as slow consumers or the queue's delivery rate, and says who fills the queue.
 
       - alert: QuorateConsumersHang
         # A single timeout is a problem for five minutes, so it takes several.
-        expr: max by (job, vhost, queue, kind) (quorate_queue_problem{kind=~"consumer_stuck|consumer_timeout"})
+        expr: |
+          max by (job, vhost, queue, kind) (quorate_queue_problem{kind=~"consumer_stuck|consumer_timeout"})
+          or max by (job, kind) (quorate_troubled_queues{kind=~"consumer_stuck|consumer_timeout"} > 0 unless on (job, instance) max_over_time(quorate_queue_problem[5m]))
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: consumers of queue {{ $labels.queue }} in {{ $labels.vhost }} do not finish their messages ({{ $labels.kind }})."
+          summary: "{{ $labels.job }}: consumers of {{ with $labels.queue }}queue {{ . }} in {{ $labels.vhost }}{{ else }}a queue{{ end }} do not finish their messages ({{ $labels.kind }})."
           description: >-
             "quorate consumer list" shows how long each consumer has had its oldest message. Repair a consumer that hangs, or give the queue a
             consumer-timeout above its longest job.
 
       - alert: QuorateDeadLettersWait
-        expr: max by (job, vhost, queue) (quorate_queue_problem{kind="dead_letters_wait"})
+        expr: |
+          max by (job, vhost, queue) (quorate_queue_problem{kind="dead_letters_wait"})
+          or max by (job) (quorate_troubled_queues{kind="dead_letters_wait"} > 0 unless on (job, instance) max_over_time(quorate_queue_problem[5m]))
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: no queue takes the dead letters of queue {{ $labels.queue }} in {{ $labels.vhost }}."
+          summary: "{{ $labels.job }}: no queue takes the dead letters of {{ with $labels.queue }}queue {{ . }} in {{ $labels.vhost }}{{ else }}a queue{{ end }}."
           description: Bind a queue to its dead-letter exchange, or make room in that queue (docs/dead-letters.md).
 
       - alert: QuorateOldMessages
-        expr: max by (job, vhost, queue) (quorate_queue_problem{kind="old_messages"})
+        expr: |
+          max by (job, vhost, queue) (quorate_queue_problem{kind="old_messages"})
+          or max by (job) (quorate_troubled_queues{kind="old_messages"} > 0 unless on (job, instance) max_over_time(quorate_queue_problem[5m]))
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: a message has been in queue {{ $labels.queue }} in {{ $labels.vhost }} for more than an hour."
+          summary: "{{ $labels.job }}: a message has been in {{ with $labels.queue }}queue {{ . }} in {{ $labels.vhost }}{{ else }}a queue{{ end }} for more than an hour."
           description: >-
             "quorate queue show" says why its messages do not move, and "quorate queue peek" shows them.
 
@@ -299,11 +311,13 @@ groups:
             docs/metrics.md explains the reason. "quorate message find" tells what has become of a message.
 
       - alert: QuorateQueueLosesMessages
-        expr: max by (job, vhost, queue, kind) (max_over_time(quorate_queue_problem{kind=~"dropping|refusing"}[5m]))
+        expr: |
+          max by (job, vhost, queue, kind) (max_over_time(quorate_queue_problem{kind=~"dropping|refusing"}[5m]))
+          or max by (job, kind) (max_over_time(quorate_troubled_queues{kind=~"dropping|refusing"}[5m]) > 0 unless on (job, instance) max_over_time(quorate_queue_problem[5m]))
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: queue {{ $labels.queue }} in {{ $labels.vhost }} keeps {{ $labels.kind }} messages."
+          summary: "{{ $labels.job }}: {{ with $labels.queue }}queue {{ . }} in {{ $labels.vhost }}{{ else }}a queue{{ end }} keeps {{ $labels.kind }} messages."
           description: >-
             "quorate queue show" names the limit. Repair or add consumers, or give the queue a dead-letter exchange.
 

@@ -97,6 +97,8 @@ ingress:
 serviceMonitor:
   enabled: false
   interval: ""
+  # A Secret with the username and the password of a user with the tag monitoring. Without it, Prometheus gets only sums, and alerts name no queue.
+  loginSecret: ""
   labels: {}
 # The alerts cover all clusters that a Prometheus watches, so enable them in one release only.
 prometheusRule:

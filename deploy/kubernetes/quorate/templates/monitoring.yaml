@@ -15,6 +15,11 @@ spec:
       {{- with .Values.serviceMonitor.interval }}
       interval: {{ . }}
       {{- end }}
+      {{- with .Values.serviceMonitor.loginSecret }}
+      basicAuth:
+        username: {name: {{ quote . }}, key: username}
+        password: {name: {{ quote . }}, key: password}
+      {{- end }}
       relabelings:
         # The alerts need one job for each cluster, and an instance that outlasts a pod's address.
         - {action: replace, targetLabel: job, replacement: "{{ .Release.Namespace }}/{{ $name }}"}

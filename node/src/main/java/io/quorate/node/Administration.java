@@ -31,6 +31,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,8 +49,9 @@ final class Administration implements AutoCloseable {
   private final ReportFiles report;
   private final LocalSettings liveSettings;
   private final BooleanSupplier isScraped;
+  private final Supplier<String> anonymousScraper;
   private @Nullable AuditFiles audit;
-  private @Nullable Services services;
+  private volatile @Nullable Services services;
   private @Nullable AdminServer admin;
   private @Nullable HttpApi api;
   private volatile boolean isClosed;
@@ -68,7 +70,8 @@ final class Administration implements AutoCloseable {
       Bridges bridges,
       ReportFiles report,
       LocalSettings liveSettings,
-      BooleanSupplier isScraped) {
+      BooleanSupplier isScraped,
+      Supplier<String> anonymousScraper) {
     this.settings = settings;
     this.data = data;
     this.tls = tls;
@@ -78,6 +81,7 @@ final class Administration implements AutoCloseable {
     this.report = report;
     this.liveSettings = liveSettings;
     this.isScraped = isScraped;
+    this.anonymousScraper = anonymousScraper;
   }
 
   /**
@@ -108,7 +112,7 @@ final class Administration implements AutoCloseable {
     MessageSearch.offer(shared);
     Flows.offer(shared);
     ClusterConfiguration.offer(shared, liveSettings);
-    Doctor.offer(shared, isScraped);
+    Doctor.offer(shared, isScraped, anonymousScraper);
     new LocalReports(shared, node).start();
     admin = AdminServer.start(host, tls, shared);
     int maxConnections = settings.get(NodeSettings.HTTP_MAX_CONNECTIONS);
@@ -135,6 +139,11 @@ final class Administration implements AutoCloseable {
   /** The node has the users of its cluster, so it can tell that a login is wrong. */
   void onUsersKnown() {
     hasUsers = true;
+  }
+
+  /** Null before the start. Takes no lock. */
+  @Nullable Services services() {
+    return services;
   }
 
   /** Of the gRPC API. */

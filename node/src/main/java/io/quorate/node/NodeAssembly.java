@@ -3,6 +3,7 @@ package io.quorate.node;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.quorate.admin.BoundedServerChannel;
+import io.quorate.admin.service.Services;
 import io.quorate.bridge.run.BridgeService;
 import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.MonitoringSettings;
@@ -19,6 +20,7 @@ import io.quorate.node.config.NodeSettings;
 import io.quorate.node.config.Port;
 import io.quorate.node.http.HttpServer;
 import io.quorate.node.http.PageWorker;
+import io.quorate.node.http.Route;
 import io.quorate.node.lifecycle.DataDirectory;
 import io.quorate.node.lifecycle.ExitCode;
 import io.quorate.node.lifecycle.Health;
@@ -32,6 +34,7 @@ import io.quorate.node.metrics.QueueMetrics;
 import io.quorate.node.metrics.RabbitMqMetrics;
 import io.quorate.node.metrics.ShardMetrics;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.admin.NamelessProblems;
 import io.quorate.raftqueue.api.cluster.ClassPathException;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.cluster.ReleaseException;
@@ -56,6 +59,7 @@ import java.util.Deque;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -94,7 +98,8 @@ final class NodeAssembly implements AutoCloseable {
   private final Health health = new Health();
   private int amqpPort;
   private int httpPort;
-  private @Nullable Administration administration;
+  private final MetricsAccess metricsAccess;
+  private volatile @Nullable Administration administration;
 
   private NodeAssembly(
       LiveSettings liveSettings, boolean isAdministeredOnDemand, CompletableFuture<ExitCode> stop) {
@@ -102,6 +107,14 @@ final class NodeAssembly implements AutoCloseable {
     this.liveSettings = liveSettings;
     this.isAdministeredOnDemand = isAdministeredOnDemand;
     this.stop = stop;
+    this.metricsAccess =
+        new MetricsAccess(
+            settings.get(NodeSettings.METRICS_ANONYMOUS).equals("names"), this::services);
+  }
+
+  private @Nullable Services services() {
+    Administration started = administration;
+    return started == null ? null : started.services();
   }
 
   /**
@@ -258,7 +271,8 @@ final class NodeAssembly implements AutoCloseable {
             bridges,
             new ReportFiles(liveSettings, metrics::text),
             liveSettings,
-            metrics::isScraped);
+            metrics::isScraped,
+            metricsAccess::anonymousScraper);
     started("administration", administration);
     if (!isAdministeredOnDemand) {
       administration.start();
@@ -376,13 +390,22 @@ final class NodeAssembly implements AutoCloseable {
                     .build(),
             () -> new BoundedServerChannel(settings.get(NodeSettings.HTTP_MAX_CONNECTIONS)),
             Map.of(
-                "/metrics", scrapes.guard(query -> metrics.page(rabbitMq, isPerObject)),
-                "/metrics/per-object", scrapes.guard(query -> metrics.perObjectPage(rabbitMq)),
-                "/metrics/detailed", scrapes.guard(query -> metrics.detailedPage(rabbitMq, query)),
-                "/health/cluster", checks.guard(query -> health.clusterPage()),
-                "/health/stop", checks.guard(query -> health.stopPage()),
-                "/health/live", query -> health.livePage(),
-                "/health/ready", checks.guard(health::readyPage)));
+                "/metrics",
+                    metricsAccess.metrics(
+                        scrapes.guard(query -> metrics.page(rabbitMq, isPerObject)),
+                        scrapes.guard(query -> metrics.namelessPage(rabbitMq))),
+                "/metrics/per-object",
+                    metricsAccess.metrics(scrapes.guard(query -> metrics.perObjectPage(rabbitMq))),
+                "/metrics/detailed",
+                    metricsAccess.metrics(
+                        scrapes.guard(query -> metrics.detailedPage(rabbitMq, query))),
+                "/health/cluster",
+                    metricsAccess.health(
+                        checks.guard(query -> health.clusterPage(UnaryOperator.identity())),
+                        checks.guard(query -> health.clusterPage(NamelessProblems::of))),
+                "/health/stop", Route.open(checks.guard(query -> health.stopPage())),
+                "/health/live", Route.open(query -> health.livePage()),
+                "/health/ready", Route.open(checks.guard(health::readyPage))));
     started("HTTP", http);
     started("scrapes", scrapes);
     started("health checks", checks);

@@ -29,15 +29,15 @@ record ApiCalls(String address, String login) {
   }
 
   HttpResponse<String> send(String method, String path, String type, byte[] body) throws Exception {
-    return HTTP.send(
+    HttpRequest.Builder request =
         HttpRequest.newBuilder(URI.create(address + path))
-            .header(
-                "authorization",
-                "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8)))
             .header("content-type", type)
-            .method(method, HttpRequest.BodyPublishers.ofByteArray(body))
-            .build(),
-        HttpResponse.BodyHandlers.ofString());
+            .method(method, HttpRequest.BodyPublishers.ofByteArray(body));
+    if (!login.isEmpty()) {
+      request.header(
+          "authorization", "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8)));
+    }
+    return HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
   }
 
   /** In {@code json} an apostrophe stands for a double quote. */

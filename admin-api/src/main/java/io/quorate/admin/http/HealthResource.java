@@ -9,6 +9,7 @@ import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.ClusterStatus.Group;
 import io.quorate.raftqueue.api.admin.HealthCheck;
+import io.quorate.raftqueue.api.admin.NamelessProblems;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.admin.Redundancy;
 import io.quorate.raftqueue.tls.ServerTls;
@@ -168,8 +169,10 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
             });
   }
 
+  /** Some checks need no login, and the others none for the virtual host of a stuck queue. */
   private String stalls(HealthCheck check) {
     return services.status().stalls(check).stream()
+        .map(NamelessProblems::of)
         .map(Problem::text)
         .collect(Collectors.joining("; "));
   }

@@ -228,6 +228,13 @@ public final class NodeSettings {
           ValueTypes.oneOf("false", "true"),
           "false",
           "Whether /metrics has RabbitMQ's metrics for each queue, instead of their sums.");
+  public static final Setting<String> METRICS_ANONYMOUS =
+      GROUP.declare(
+          "metrics.anonymous",
+          ValueTypes.oneOf("sums", "names"),
+          "sums",
+          "What another machine gets at http.port without a login: health and sums, or also the"
+              + " names of queues, virtual hosts and bridges.");
   public static final Setting<Duration> METRICS_INTERVAL =
       GROUP.declare(
           "metrics.interval",

@@ -55,13 +55,13 @@ public final class HttpServer implements AutoCloseable {
       int port,
       @Nullable SslContext tls,
       ChannelFactory<ServerChannel> bounded,
-      Map<String, PageSource> pages)
+      Map<String, Route> pages)
       throws IOException {
     EventLoopGroup eventLoop =
         new MultiThreadIoEventLoopGroup(
             1, new DefaultThreadFactory("http", true), NioIoHandler.newFactory());
 
-    Map<String, PageSource> table = new TreeMap<>(pages);
+    Map<String, Route> table = new TreeMap<>(pages);
     var bound =
         new ServerBootstrap()
             .group(eventLoop)

@@ -3,6 +3,7 @@ package io.quorate.node.lifecycle;
 import io.quorate.node.http.Page;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.HealthCheck;
+import io.quorate.raftqueue.api.admin.NamelessProblems;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.admin.Redundancy;
 import io.quorate.raftqueue.api.cluster.Membership;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -84,7 +86,9 @@ public final class Health {
 
   private List<Problem> stalls(HealthCheck check) {
     Member current = member;
-    return current == null ? List.of() : current.status.stalls(check);
+    return current == null
+        ? List.of()
+        : current.status.stalls(check).stream().map(NamelessProblems::of).toList();
   }
 
   /**
@@ -114,12 +118,16 @@ public final class Health {
         : Page.text(503, "not ready\n" + String.join("\n", problems));
   }
 
-  /** Status 200, or 503 if a problem is a failure; with one line for each problem. */
-  public Page clusterPage() {
+  /**
+   * Status 200, or 503 if a problem is a failure; with one line for each problem.
+   *
+   * @param view what the reader may know of a problem
+   */
+  public Page clusterPage(UnaryOperator<Problem> view) {
     Member current = member;
     return current == null
         ? Page.text(503, "failed\nthe node is starting")
-        : page(current.status.problems());
+        : page(current.status.problems().stream().map(view).toList());
   }
 
   /**
@@ -157,7 +165,7 @@ public final class Health {
     return problems.stream()
         .filter(problem -> problem.isFailure() && UNFIT.contains(problem.kind()))
         .filter(problem -> Integer.valueOf(node).equals(problem.node()))
-        .map(Problem::text)
+        .map(problem -> NamelessProblems.of(problem).text())
         .toList();
   }
 
@@ -209,7 +217,8 @@ public final class Health {
     for (Problem problem : current.status.problems()) {
       if (HELD_BACK.contains(problem.kind())
           && Integer.valueOf(current.status.nodeId()).equals(problem.node())) {
-        return List.of(problem.text()); // Shards without a leader only follow from it.
+        // Shards without a leader only follow from it.
+        return List.of(NamelessProblems.of(problem).text());
       }
     }
     List<String> problems = new ArrayList<>();

@@ -65,7 +65,9 @@ final class EachQueueMetrics {
 
   private static final long REPLY_SECONDS = 10;
 
-  /** Scrapes need no login. They make the shards describe at most 20,000 queues a second. */
+  /**
+   * However many scrapes there are, they make the shards describe at most 20,000 queues a second.
+   */
   private static final long PAUSE_NANOS_PER_QUEUE = 50_000;
 
   private final Broker broker;

@@ -104,6 +104,16 @@ public final class NodeMetrics implements AutoCloseable {
     return isPerObject ? withQueues(page, EachQueueMetrics::perObject) : page;
   }
 
+  /** The metrics that have no name of a queue, a virtual host or the like in a label. */
+  public Page namelessPage(RabbitMqMetrics rabbitMq) {
+    scrapedUntilNanos = System.nanoTime() + SCRAPE_PAUSE.toNanos();
+    return page(
+        all -> {
+          MetricSnapshots open = NamelessMetrics.of(all);
+          return Stream.concat(open.stream(), rabbitMq.aggregated(open).stream()).toList();
+        });
+  }
+
   /** The metrics under their own names only. */
   public String text() {
     return page(own -> own.stream().toList()).body();

@@ -66,7 +66,7 @@ public final class QueueMetrics implements AutoCloseable {
   private final int limit;
   private final List<Figure> figures = new ArrayList<>();
   private final MultiGauge dropped;
-  private final MultiGauge problems;
+  private final QueueProblemMetrics problems;
   private final StreamMetrics streams;
   private final QuotaMetrics quotas;
   private final QueueTimeMetrics times = new QueueTimeMetrics();
@@ -137,7 +137,7 @@ public final class QueueMetrics implements AutoCloseable {
         stats -> stats.ages().oldestMs() / 1000.0);
     registry.getPrometheusRegistry().register(times);
     dropped = gauge("dropped", "Messages that the queue has removed or refused, by reason");
-    problems = gauge("problem", "1 while the queue has a problem of this kind");
+    problems = new QueueProblemMetrics(registry);
     Gauge.builder("quorate.queues", this, m -> m.queues)
         .description("Queues that this node leads")
         .register(registry);
@@ -187,7 +187,7 @@ public final class QueueMetrics implements AutoCloseable {
     synchronized (registry) {
       figures.forEach(figure -> fill(figure, longest));
       fillDropped(longest);
-      fillProblems(troubled);
+      problems.fill(troubled, results);
       quotas.fill();
       times.report(longest);
     }
@@ -227,17 +227,6 @@ public final class QueueMetrics implements AutoCloseable {
         .filter(entry -> !entry.getValue().isEmpty())
         .limit(limit)
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
-  }
-
-  private void fillProblems(Map<QueueDefinition, List<QueueProblem>> troubled) {
-    List<MultiGauge.Row<?>> rows = new ArrayList<>();
-    troubled.forEach(
-        (queue, found) ->
-            found.stream()
-                .map(problem -> problem.kind().label())
-                .distinct()
-                .forEach(kind -> rows.add(MultiGauge.Row.of(tags(queue).and("kind", kind), 1))));
-    problems.register(rows, true);
   }
 
   /** With the shard of this node's unreplicated queues. */

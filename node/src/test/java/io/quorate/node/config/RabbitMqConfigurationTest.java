@@ -66,6 +66,7 @@ class RabbitMqConfigurationTest {
         "rabbitmq.conf|mqtt.topic_alias_maximum = 3|mqtt.max-topic-aliases|3",
         "rabbitmq.conf|default_queue_type = rabbit_quorum_queue|cluster.default-queue-type|quorum",
         "rabbitmq.conf|management.path_prefix = /mq|api.path-prefix|/mq",
+        "rabbitmq.conf|prometheus.authentication.enabled = false|metrics.anonymous|names",
         "rabbitmq.conf|prometheus.return_per_object_metrics = true|metrics.per-object|true",
         "rabbitmq.conf|consumer_timeout = 60000|shard.consumer-timeout|PT1M",
         "advanced.config|[{rabbit, [{consumer_timeout, undefined}]}].|shard.consumer-timeout|PT0S",
@@ -192,6 +193,17 @@ class RabbitMqConfigurationTest {
     assertThat((Object) load().get(Settings.named("admin.loopback-users"))).hasToString("[guest]");
     put("QUORATE_IN_CONTAINER", "true");
     assertThat(load().get(AmqpSettings.LOOPBACK_USERS)).isEmpty();
+  }
+
+  @Test
+  void onlyTheImageThatStandsInForRabbitMqsShowsNamesWithoutALogin() throws Exception {
+    put("QUORATE_IN_CONTAINER", "true");
+    put("rabbitmq.conf", "heartbeat = 30");
+    assertThat(load().get(NodeSettings.METRICS_ANONYMOUS)).isEqualTo("sums");
+    put("QUORATE_AS_RABBITMQ", "true");
+    assertThat(load().get(NodeSettings.METRICS_ANONYMOUS)).isEqualTo("names");
+    put("QUORATE_METRICS_ANONYMOUS", "sums");
+    assertThat(load().get(NodeSettings.METRICS_ANONYMOUS)).isEqualTo("sums");
   }
 
   @Test

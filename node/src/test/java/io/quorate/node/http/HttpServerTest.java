@@ -31,13 +31,15 @@ class HttpServerTest {
 
   @BeforeEach
   void start() throws Exception {
-    Map<String, PageSource> pages =
+    Map<String, Route> pages =
         Map.of(
-            "/ok", query -> Page.text(200, query.isEmpty() ? "grün" : "grün " + query),
+            "/ok",
+            Route.open(query -> Page.text(200, query.isEmpty() ? "grün" : "grün " + query)),
             "/broken",
+            Route.open(
                 query -> {
                   throw new IllegalStateException("secret detail");
-                });
+                }));
     server =
         HttpServer.start(
             "127.0.0.1", 0, null, () -> new BoundedServerChannel(MAX_CONNECTIONS), pages);

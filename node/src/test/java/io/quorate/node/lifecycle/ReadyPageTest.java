@@ -3,6 +3,7 @@ package io.quorate.node.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.admin.Problem;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +17,7 @@ class ReadyPageTest {
 
   private final Health health = new Health();
   private final List<String> unreadyReplicas = new ArrayList<>();
+  private final List<Problem> stalls = new ArrayList<>();
   private Integer catalogLeader = 2;
   private Integer shardLeader = 2;
 
@@ -30,6 +32,7 @@ class ReadyPageTest {
                     switch (method.getName()) {
                       case "nodeId" -> 1;
                       case "groups" -> List.of(group(-1, catalogLeader), group(0, shardLeader));
+                      case "stalls" -> stalls;
                       default -> List.of();
                     });
     health.memberStarted(
@@ -38,6 +41,25 @@ class ReadyPageTest {
 
   private static ClusterStatus.Group group(int id, Integer leader) {
     return new ClusterStatus.Group(id, leader, "FOLLOWER", 1, 5, 5, List.of(1, 2, 3));
+  }
+
+  @Test
+  void theOpenPagesNameNoStuckQueue() {
+    health.serving();
+    stalls.add(Problem.failure(Problem.Kind.QUEUE_STUCK, 1, 0, "queue 'anna' is stuck"));
+    stalls.add(Problem.failure(Problem.Kind.THREAD_STUCK, 1, null, "a thread is stuck"));
+
+    assertThat(
+            List.of(
+                health.readyPage(WHOLE),
+                health.readyPage(NODE),
+                health.livePage(),
+                health.stalledPage()))
+        .allSatisfy(
+            page ->
+                assertThat(page.body())
+                    .contains("shard 0 of node 1 has the problem queue_stuck", "a thread is stuck")
+                    .doesNotContain("anna"));
   }
 
   @Test

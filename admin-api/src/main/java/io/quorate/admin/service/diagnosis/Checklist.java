@@ -36,11 +36,13 @@ final class Checklist {
    * What the nodes have told.
    *
    * @param scraped whether something reads the metrics, for each node that has answered
+   * @param anonymousScrapers by node, the address that reads them without a login; empty if none
    */
   record Facts(
       GetStatusResponse status,
       ListSettingsResponse settings,
       Map<Integer, Boolean> scraped,
+      Map<Integer, String> anonymousScrapers,
       List<ChannelView> unconfirmed,
       List<ConsumerView> autoAcking,
       List<ConsumerView> withUnusedTimeout,
@@ -270,6 +272,12 @@ final class Checklist {
         "Let Prometheus scrape /metrics at the port http.port, and load Quorate's alerts.yaml. The"
             + " Debian package has it in /opt/quorate/monitoring, and the sources in"
             + " deploy/monitoring.");
+    addFor(
+        facts.anonymousScrapers().values().stream().filter(address -> !address.isEmpty()),
+        "scraper_without_login",
+        Severity.WARNING,
+        "these addresses have lately read the metrics without a login, so they get no figures of single queues, and alerts name no queue",
+        "Run 'quorate user add prometheus --tag monitoring', and give the scraper that login. See 'A login for Prometheus' in docs/metrics.md.");
     if (!facts.hasBackup()) {
       add(
           "no_backup",

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * Collects what {@link Checklist} needs to know of a running cluster.
@@ -30,12 +31,20 @@ public record Doctor(Services services, UserDefinition user, Gathering gathering
 
   private static final NodeReports.Kind<Boolean> SCRAPED =
       new NodeReports.Kind<>("scraped", TypeToken.get(Boolean.class));
+  private static final NodeReports.Kind<String> ANONYMOUS_SCRAPER =
+      new NodeReports.Kind<>("anonymous-scraper", TypeToken.get(String.class));
 
   private static final Duration BACKUP_AGE = Duration.ofDays(8);
   private static final int AUDIT_LINES = 200;
 
-  /** Lets all nodes ask whether something has lately read the metrics of this one. */
-  public static void offer(Services services, BooleanSupplier isScraped) {
+  /**
+   * Lets all nodes ask who has lately read the metrics of this one.
+   *
+   * @param anonymousScraper the address of a reader that lacks a login; empty without one
+   */
+  public static void offer(
+      Services services, BooleanSupplier isScraped, Supplier<String> anonymousScraper) {
+    services.reports().replyTo(ANONYMOUS_SCRAPER, none -> completedFuture(anonymousScraper.get()));
     services.reports().replyTo(SCRAPED, none -> completedFuture(isScraped.getAsBoolean()));
   }
 
@@ -45,6 +54,8 @@ public record Doctor(Services services, UserDefinition user, Gathering gathering
     CompletableFuture<ListSettingsResponse> settings =
         new ClusterConfiguration(services, gathering).list();
     CompletableFuture<Map<Integer, Boolean>> scraped = services.reports().all(SCRAPED, gathering);
+    CompletableFuture<Map<Integer, String>> anonymous =
+        services.reports().all(ANONYMOUS_SCRAPER, gathering);
     CompletableFuture<List<ChannelView>> unconfirmed =
         services.clients().channels(user, Doctor::publishesWithoutConfirms, gathering);
     CompletableFuture<List<ConsumerView>> autoAcking =
@@ -53,7 +64,14 @@ public record Doctor(Services services, UserDefinition user, Gathering gathering
         services.clients().consumers(user, this::hasUnusedTimeout, gathering);
     CompletableFuture<Boolean> hasBackup = hasRecentBackup();
     return CompletableFuture.allOf(
-            status, settings, scraped, unconfirmed, autoAcking, withUnusedTimeout, hasBackup)
+            status,
+            settings,
+            scraped,
+            anonymous,
+            unconfirmed,
+            autoAcking,
+            withUnusedTimeout,
+            hasBackup)
         .thenApplyAsync(
             done ->
                 new Checklist(
@@ -62,6 +80,7 @@ public record Doctor(Services services, UserDefinition user, Gathering gathering
                             status.join(),
                             settings.join(),
                             scraped.join(),
+                            anonymous.join(),
                             unconfirmed.join(),
                             autoAcking.join(),
                             withUnusedTimeout.join(),

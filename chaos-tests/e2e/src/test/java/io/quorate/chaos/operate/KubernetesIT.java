@@ -210,7 +210,17 @@ class KubernetesIT {
     assertThat(manifests.get("PrometheusRule/quorate").get("spec"))
         .isEqualTo(JSON.getGson().toJsonTree(alerts));
     assertThat(plain(manifests.get("ServiceMonitor/quorate")))
-        .containsPattern("port:http.*targetLabel:job,replacement:[^/]+/quorate");
+        .containsPattern("port:http.*targetLabel:job,replacement:[^/]+/quorate")
+        .doesNotContain("basicAuth");
+  }
+
+  @Test
+  void prometheusLogsInWithASecret() {
+    Map<String, JsonObject> manifests =
+        render(REQUIRED + ",serviceMonitor.enabled=true,serviceMonitor.loginSecret=scraper");
+    assertThat(plain(manifests.get("ServiceMonitor/quorate")))
+        .contains(
+            "basicAuth:{username:{name:scraper,key:username},password:{name:scraper,key:password}}");
   }
 
   @Test

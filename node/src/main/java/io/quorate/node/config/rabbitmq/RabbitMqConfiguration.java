@@ -19,6 +19,9 @@ public final class RabbitMqConfiguration {
   /** The entry point of the image sets this variable. */
   static final String IN_CONTAINER = "QUORATE_IN_CONTAINER";
 
+  /** The image that stands in for RabbitMQ's sets it. */
+  private static final String AS_RABBITMQ = "QUORATE_AS_RABBITMQ";
+
   private static final Pattern SIZE = Pattern.compile("([0-9]{1,6})\\s*([kKMGT])(i?)B?");
   private static final Set<String> ALL_ADDRESSES = Set.of("", "0.0.0.0", "::", "auto");
 
@@ -58,6 +61,10 @@ public final class RabbitMqConfiguration {
       Predicate<String> isSet,
       boolean isDirectoryUnmarked) {
     Translation to = new Translation(isSet, isDirectoryUnmarked);
+    if (environment.containsKey(AS_RABBITMQ)) {
+      // This is RabbitMQ's default, which its files can replace.
+      to.add(new Entry(RabbitMqLogins.METRICS_LOGIN, "false", "environment " + AS_RABBITMQ));
+    }
     Map<String, String> variables = RabbitMqFiles.read(directory, environment, to);
     RabbitMqConfiguration configuration = new RabbitMqConfiguration(to);
     configuration.translate(environment.containsKey(IN_CONTAINER));

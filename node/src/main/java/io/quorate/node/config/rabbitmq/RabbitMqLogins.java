@@ -7,6 +7,8 @@ import java.util.Optional;
 /** What RabbitMQ's keys for logins and proxies mean here. */
 final class RabbitMqLogins {
 
+  static final String METRICS_LOGIN = "prometheus.authentication.enabled";
+
   private static final String EXTERNAL = "EXTERNAL";
   private static final String ANONYMOUS = "ANONYMOUS";
 
@@ -32,7 +34,10 @@ final class RabbitMqLogins {
     } else {
       refuseUnlessFalse(to, "management.disable_basic_auth");
     }
-    refuseUnlessFalse(to, "prometheus.authentication.enabled");
+    refuseUnlessFalse(to, METRICS_LOGIN);
+    to.take(METRICS_LOGIN)
+        .filter(one -> one.is("false"))
+        .ifPresent(one -> to.set("metrics.anonymous", "names", one));
     refuseUnlessFalse(to, "management.restrictions.operator_policy_changes.disabled");
     to.take("mqtt.ssl_cert_client_id_from")
         .ifPresent(one -> to.refuse(one, "a client could take the client id of another"));
