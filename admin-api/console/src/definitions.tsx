@@ -5,10 +5,11 @@ import { type Impact, Removals, isHarmful, makeChange } from './impact'
 import { Dialog, Form, Problem, Section, Table } from './parts'
 
 interface Report {
-  counts: Record<string, { created: number; changed: number; unchanged: number }>
+  counts: Record<string, { created: number; changed: number; unchanged: number; differing: number }>
   changed: string[]
   refused: string[]
   warnings: string[]
+  omitted: string[]
   impact?: Impact
 }
 
@@ -45,12 +46,12 @@ function decode(bytes: Uint8Array): string {
 
 /** What a file would change, before it does. */
 function Plan({ file, onClose }: { file: File; onClose: () => void }) {
-  const { counts, changed, refused, warnings, impact } = file.report
-  const kinds = Object.entries(counts).filter(([, one]) => one.created + one.changed + one.unchanged > 0)
+  const { counts, changed, refused, warnings, omitted, impact } = file.report
+  const kinds = Object.entries(counts).filter(([, one]) => one.created + one.changed + one.unchanged + one.differing > 0)
   const total = kinds.reduce((sum, [, one]) => sum + one.created + one.changed, 0)
   const run = async () => {
     const address = 'definitions' + query({ skip_refused: refused.length > 0 || undefined, 'offer-undo': true })
-    await makeChange(`${file.name} is imported.`, impact, async () => (await call<Report>('POST', address, file.text)).impact)
+    await makeChange(`${file.name} is imported${refused.length + omitted.length > 0 ? ' in part' : ''}.`, impact, async () => (await call<Report>('POST', address, file.text)).impact)
     onClose()
   }
   return (
@@ -65,11 +66,13 @@ function Plan({ file, onClose }: { file: File; onClose: () => void }) {
           { name: 'New', number: true, cell: ([, one]) => count(one.created) },
           { name: 'Replaced', number: true, cell: ([, one]) => count(one.changed) },
           { name: 'Same', number: true, cell: ([, one]) => count(one.unchanged) },
+          { name: 'Different', number: true, cell: ([, one]) => count(one.differing) },
         ]}
       />
       <List title="Replaced" texts={changed} />
       <List title="Impossible here, and left out" texts={refused} />
-      <List title="Notes" texts={warnings} />
+      <List title="Not imported" texts={omitted} />
+      <List title="Notes" texts={warnings.filter((text) => !omitted.includes(text))} />
       {isHarmful(impact) ? <Removals impact={impact} /> : <p class="quiet">{total === 0 ? 'Nothing would change.' : 'Nothing is deleted.'}</p>}
       {total > 0 && <Form action={run} danger={isHarmful(impact)} submit={`Import ${plural(total, 'definition')}`} onCancel={onClose} />}
     </Dialog>
@@ -80,6 +83,7 @@ function Plan({ file, onClose }: { file: File; onClose: () => void }) {
 export function Definitions() {
   const [file, setFile] = useState<File>()
   const [error, setError] = useState<Error>()
+  const [warning, setWarning] = useState<string>()
   const [isOver, setOver] = useState(false)
   const read = async (chosen?: globalThis.File) => {
     setError(undefined)
@@ -105,9 +109,10 @@ export function Definitions() {
           Import a file{' '}
           <input type="file" accept=".json,application/json" onChange={(event) => { read(event.currentTarget.files?.[0]); event.currentTarget.value = '' }} />
         </label>
-        <button type="button" onClick={() => download('definitions', 'definitions.json').catch(setError)}>Export</button>
+        <button type="button" onClick={() => download('definitions', 'definitions.json').then(setWarning).catch(setError)}>Export</button>
       </div>
       <Problem error={error} />
+      <List title="About the export" texts={warning ? [warning] : []} />
       <p class="quiet">Of this cluster or of RabbitMQ. You see what would change before it does.</p>
       {file && <Plan file={file} onClose={() => setFile(undefined)} />}
     </Section>

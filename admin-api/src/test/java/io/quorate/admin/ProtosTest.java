@@ -124,7 +124,8 @@ class ProtosTest {
   @Test
   void aFieldWithoutASourceIsAnError() {
     assertThatThrownBy(
-            () -> Protos.copy(new ImportReport.Counts(1, 2, 3), ImportCounts.getDefaultInstance()))
+            () ->
+                Protos.copy(new ImportReport.Counts(1, 2, 3, 4), ImportCounts.getDefaultInstance()))
         .hasMessageContaining("has no value for quorate.admin.v1.ImportCounts.kind");
   }
 

@@ -124,7 +124,11 @@ final class DefinitionsFiles {
     if (!report.isApplied()) {
       throw invalid(file, "a part of it is refused, see above");
     }
-    LOG.info("imported {}", file);
+    if (report.omitted().isEmpty()) {
+      LOG.info("imported {}", file);
+    } else { // the node starts as RabbitMQ does, since its queues must be served
+      LOG.warn("{} is imported only in part: the cluster differs from it, see above", file);
+    }
   }
 
   private static CompletionException invalid(Path file, String problem) {

@@ -296,7 +296,7 @@ class TypedWordsTest {
     done("queue", "declare", name);
     assertThat(json(escaped).getAsString()).isEqualTo(name);
     assertThat(done("queue", "list", "--output=json")).contains(escaped);
-    assertThat(done("definitions", "export"))
+    assertThat(quorate("definitions", "export").out())
         .contains("\"a\\u202e\\u009b")
         .doesNotContain("\u200b");
   }

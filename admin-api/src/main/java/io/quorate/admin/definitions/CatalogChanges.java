@@ -4,6 +4,7 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogResult;
+import io.quorate.raftqueue.api.catalog.Slip;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -93,17 +94,23 @@ public final class CatalogChanges {
     return broker.catalog().check(changes.stream().map(this::guard).toList());
   }
 
-  CompletableFuture<CatalogResult> make(CatalogChange change) {
+  /** Makes a change that nobody has typed now, so that its {@link Slips} are not refused. */
+  public CompletableFuture<CatalogResult> makeAsItIs(CatalogChange change) {
     return broker.changeCatalog(guard(change), caller);
   }
 
   /**
-   * Makes a change.
+   * Makes a change that an administrator asks for. It fails for one of its {@link Slips}.
    *
    * @param plan whether to check it only; it fails as the change would
    */
   public CompletableFuture<?> make(CatalogChange change, boolean plan) {
-    return plan ? check(List.of(change)) : make(change);
+    for (Slip slip : Slips.of(broker.catalog(), change)) {
+      if (slip.isRefused()) {
+        return RefusedException.future(Reason.COMMAND_INVALID, slip.text());
+      }
+    }
+    return plan ? check(List.of(change)) : makeAsItIs(change);
   }
 
   /** Makes changes that do not depend on each other, and none if a check refuses one of them. */
@@ -112,7 +119,7 @@ public final class CatalogChanges {
         .thenCompose(
             checked ->
                 CompletableFuture.allOf(
-                    changes.stream().map(this::make).toArray(CompletableFuture<?>[]::new)));
+                    changes.stream().map(this::makeAsItIs).toArray(CompletableFuture<?>[]::new)));
   }
 
   private CompletableFuture<Void> check(List<? extends CatalogChange> changes) {

@@ -34,7 +34,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An import first applies the whole file to a copy of the catalog. If something is refused
  * there, it changes nothing. It never deletes. Existing queues, exchanges and bindings stay as they
- * are; virtual hosts, users, policies and parameters are replaced.
+ * are, and the report names those that differ; virtual hosts, users, policies and parameters are
+ * replaced.
  */
 public final class Definitions {
 
@@ -109,11 +110,12 @@ public final class Definitions {
    * Writes this node's copy of the definitions. {@link Broker#refreshCatalog} makes it current.
    *
    * @param vhost leaves out users and other virtual hosts; null: everything
+   * @return warnings of what RabbitMQ would not get from the file
    * @throws RefusedException NOT_FOUND without such a virtual host
    */
-  public void exportTo(@Nullable String vhost, Writer out) throws IOException {
+  public List<String> exportTo(@Nullable String vhost, Writer out) throws IOException {
     requireVhost(vhost);
-    new DefinitionsWriter(broker.catalog(), componentsOf(bridges), vhost, true, out).write();
+    return new DefinitionsWriter(broker.catalog(), componentsOf(bridges), vhost, true, out).write();
   }
 
   /**
@@ -216,12 +218,13 @@ public final class Definitions {
     List<Catalog.Effect> effects =
         this.changes.findEffects(definitions.stream().map(Definition::change).toList());
     TieWarnings ties = new TieWarnings();
-    Omissions omissions = new Omissions(catalog, report, reader);
+    Omissions omissions = new Omissions(catalog, report, reader, definitions);
     List<Definition> changes = new ArrayList<>();
     for (int i = 0; i < effects.size(); i++) {
       Definition definition = definitions.get(i);
       Catalog.Effect effect = effects.get(i);
       boolean exists = exists(catalog, definition.change());
+      String difference = StoredArguments.difference(catalog, definition.change());
       ties.add(definition, effect.ties());
       if (bindsExclusiveQueue(catalog, definition.change())) {
         // no refusal: RabbitMQ exports such bindings
@@ -229,6 +232,8 @@ public final class Definitions {
             definition.name() + ": the queue is exclusive to a connection; it is left out");
       } else if (effect.refusal() != null) {
         addRefusal(report, omissions, definition, effect.refusal(), exists);
+      } else if (difference != null) {
+        report.addDiffering(definition, definition.name() + ": " + difference);
       } else if (!effect.isChange()
           || (definition.change() instanceof CatalogChange.PutPolicy put
               && put.policy().equals(stored(catalog, put.policy())))
@@ -267,10 +272,13 @@ public final class Definitions {
       text = definition.name() + ": " + text;
     }
     if (exists && STAY.contains(definition.kind())) {
-      report.addUnchanged(definition);
-      report.addWarning("the existing one stays: " + text);
+      report.addDiffering(definition, text);
     } else if (refusal.reason() == Reason.NOT_FOUND && omissions.explains(definition.change())) {
-      report.addWarning(text + "; it is left out");
+      if (omissions.lacksExchange(definition.change())) {
+        report.addOmitted(text + "; it is left out");
+      } else {
+        report.addWarning(text + "; it is left out");
+      }
     } else {
       report.addRefused(Definition.withLine(text, definition.line()));
       omissions.add(definition, exists);
@@ -351,7 +359,7 @@ public final class Definitions {
 
   /** Whoever has imported a shovel from an exchange may publish to it at once. */
   private CompletableFuture<CatalogResult> make(CatalogChange change) {
-    CompletableFuture<CatalogResult> made = changes.make(change);
+    CompletableFuture<CatalogResult> made = changes.makeAsItIs(change);
     if (change instanceof CatalogChange.PutParameter put) {
       ParameterDefinition one = put.parameter();
       return made.thenCompose(

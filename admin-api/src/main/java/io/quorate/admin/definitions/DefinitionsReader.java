@@ -18,9 +18,13 @@ import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.InternalQueues;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueArgument;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.QueueType;
 import io.quorate.raftqueue.api.catalog.RabbitMqPolicies;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
+import io.quorate.raftqueue.api.catalog.Slip;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.cluster.Release;
 import java.io.IOException;
@@ -33,10 +37,11 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.ListIterator;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -56,20 +61,6 @@ final class DefinitionsReader {
   /** Queues and exchanges that brokers and clients create by themselves. */
   private static final String RESERVED = "amq.";
 
-  /** The sections that are read; others have nothing to import. */
-  private static final Set<String> SECTIONS =
-      Set.of(
-          "users",
-          "vhosts",
-          "permissions",
-          "topic_permissions",
-          "parameters",
-          "global_parameters",
-          "policies",
-          "queues",
-          "exchanges",
-          "bindings");
-
   /** Without a virtual host in the files of a single one. */
   private static final Set<String> OF_VHOSTS =
       Set.of("parameters", "policies", "queues", "exchanges", "bindings");
@@ -77,9 +68,6 @@ final class DefinitionsReader {
   /** Sections that restrict other definitions: without one of their items the rest means more. */
   private static final Set<String> RESTRICTING =
       Set.of("vhosts", "topic_permissions", "parameters", "policies");
-
-  /** Keys of the exports of a single virtual host that are lists, and describe its origin. */
-  private static final Set<String> OF_ORIGIN = Set.of("tags", "limits");
 
   private static final String INTERNAL = " is left out: the broker declares it when it needs it";
 
@@ -90,6 +78,7 @@ final class DefinitionsReader {
   private final ParametersReader parameters;
   private final @Nullable String vhost;
   private final ImportReport report;
+  private final KnownFields fields;
   private final List<Definition> definitions = new ArrayList<>();
   private final Map<String, VhostDefinition> vhosts = new LinkedHashMap<>();
 
@@ -121,6 +110,7 @@ final class DefinitionsReader {
     this.parameters = new ParametersReader(broker.catalog(), bridges, report);
     this.vhost = vhost;
     this.report = report;
+    this.fields = new KnownFields(report);
   }
 
   /**
@@ -149,13 +139,14 @@ final class DefinitionsReader {
     }
     forLater("parameters", this::readParameter);
     forLater("global_parameters", this::readGlobalParameter);
+    definitions.removeIf(this::refuseSlips);
     vhosts.forEach(
         (name, changed) ->
             add(
                 Definition.Kind.VHOSTS,
                 "vhost '" + name + "'",
                 new CatalogChange.PutVhost(changed)));
-    UsersReader users = new UsersReader(broker.catalog(), report, version);
+    UsersReader users = new UsersReader(broker.catalog(), report, version, this::judge);
     forLater("users", users::readUser);
     forLater("permissions", users::readPermissions);
     forLater("topic_permissions", users::readTopicPermissions);
@@ -198,21 +189,23 @@ final class DefinitionsReader {
         version = in.nextString();
       } else if (section.equals("product_name") && in.peek() == JsonToken.STRING) {
         product = in.nextString();
-      } else if (SECTIONS.contains(section) && in.peek() == JsonToken.BEGIN_ARRAY) {
+      } else if (KnownFields.SECTIONS.contains(section) && in.peek() == JsonToken.BEGIN_ARRAY) {
         in.beginArray();
         for (int index = 0; in.hasNext(); index++) {
           line = JsonSyntax.line(in);
           readItem(section, index, JsonParser.parseReader(in));
         }
         in.endArray();
-      } else if (SECTIONS.contains(section) && in.peek() != JsonToken.NULL) {
+      } else if (KnownFields.SECTIONS.contains(section) && in.peek() != JsonToken.NULL) {
         line = JsonSyntax.line(in);
         refuse(section, "'%s' is not a list: expected [ … ]".formatted(section));
         in.skipValue();
-      } else if (in.peek() == JsonToken.BEGIN_ARRAY && !OF_ORIGIN.contains(section)) {
-        skipUnknown(section, in);
-      } else {
+      } else if (KnownFields.SECTIONS.contains(section)
+          || KnownFields.OF_ORIGIN.contains(section)) {
         in.skipValue();
+      } else {
+        line = JsonSyntax.line(in);
+        readUnknown(section, JsonParser.parseReader(in));
       }
     }
     in.endObject();
@@ -221,17 +214,11 @@ final class DefinitionsReader {
     }
   }
 
-  private void skipUnknown(String section, JsonReader in) throws IOException {
-    in.beginArray();
-    if (in.hasNext()) {
-      report.addWarning(
-          "section '%s' is left out: expected one of %s"
-              .formatted(section, new TreeSet<>(SECTIONS)));
-    }
-    while (in.hasNext()) {
-      in.skipValue();
-    }
-    in.endArray();
+  private void readUnknown(String field, JsonElement value) {
+    KnownFields.meantAtTop(field)
+        .ifPresentOrElse(
+            meant -> refuse(meant, KnownFields.explain(field, meant)),
+            () -> fields.warnAtTop(field, value, line));
   }
 
   private void refuse(String section, String text) {
@@ -250,13 +237,17 @@ final class DefinitionsReader {
         ofOtherVhosts++;
         return;
       }
-      if (vhost == null && !item.has("vhost") && OF_VHOSTS.contains(section)) {
-        isOfOneVhost = true;
-        return;
-      }
-      if (section.equals("queues") || section.equals("exchanges")) {
+      boolean hasVhost = vhost != null || item.has("vhost");
+      if (hasVhost
+          && item.has("name")
+          && (section.equals("queues") || section.equals("exchanges"))) {
         // Until it is added.
         leftOut.add(new Resource(vhost(item), section.equals("queues"), item.text("name")));
+      }
+      fields.check(section, item, line);
+      if (!hasVhost && OF_VHOSTS.contains(section)) {
+        isOfOneVhost = true;
+        return;
       }
       switch (section) {
         case "policies" -> readPolicy(item, item.text("name"), false, vhost(item));
@@ -272,6 +263,37 @@ final class DefinitionsReader {
       }
     } catch (IllegalArgumentException e) {
       refuse(section, "%s[%d]: %s".formatted(section, index, e.getMessage()));
+    }
+  }
+
+  /**
+   * Warns of slips. An export has what a broker had, so it must import again as it is.
+   *
+   * @throws IllegalArgumentException for one that is refused
+   */
+  private void judge(String subject, List<Slip> slips) {
+    for (Slip slip : slips) {
+      if (slip.isRefused() && !isExport()) {
+        throw new IllegalArgumentException(slip.text());
+      }
+      report.addWarning(Definition.withLine(subject + ": " + slip.text(), line));
+    }
+  }
+
+  /** Returns whether the definition is refused. Only the whole file tells if it is an export. */
+  private boolean refuseSlips(Definition definition) {
+    line = definition.line();
+    try {
+      judge(definition.name(), Slips.inFile(broker.catalog(), definition.change()));
+      return false;
+    } catch (IllegalArgumentException e) {
+      refuse(
+          definition.kind().name().toLowerCase(Locale.ROOT),
+          definition.name() + ": " + e.getMessage());
+      Optional.ofNullable(definition.declared()).ifPresent(leftOut::add);
+      return true;
+    } finally {
+      line = 0;
     }
   }
 
@@ -312,6 +334,9 @@ final class DefinitionsReader {
     VhostDefinition old = known(item.text("name"));
     VhostDefinition changed =
         new VhostItem(item).applyTo(item.has(VhostItem.RETRY_COUNTS) ? old : withRuleOfWriter(old));
+    judge(
+        "vhost '" + old.name() + "'",
+        Slips.of(broker.catalog(), new CatalogChange.PutVhost(changed)));
     vhosts.put(old.name(), changed);
     String warning = old.retryCounts().warningBefore(changed.retryCounts(), old.name());
     if (warning != null) {
@@ -383,7 +408,7 @@ final class DefinitionsReader {
       try {
         addParameter(globals.check(name, item.table().get("value"), globalParameters++));
       } catch (IllegalArgumentException e) {
-        report.addWarning(omitted + e.getMessage());
+        report.addOmitted(omitted + e.getMessage());
       }
     }
   }
@@ -391,6 +416,10 @@ final class DefinitionsReader {
   // ---- policies
 
   private void readPolicy(JsonItem item, String name, boolean isOperator, String in) {
+    Map<QueueArgument, String> quoted = WholeNumbers.mend(item.item("definition"), "x-");
+    if (!quoted.isEmpty()) {
+      throw new IllegalArgumentException(String.join("; ", quoted.values()));
+    }
     add(
         Definition.Kind.POLICIES,
         PolicyItem.describe(in, name, isOperator),
@@ -454,11 +483,20 @@ final class DefinitionsReader {
   private void readQueue(JsonItem item) {
     String in = vhost(item);
     String name = item.text("name");
+    String text = "queue '%s' in vhost '%s'".formatted(name, in);
+    Map<QueueArgument, String> quoted = WholeNumbers.mend(item.item("arguments"), "");
     QueueItem queue = QueueItem.of(item);
+    quoted.forEach(
+        (row, problem) -> {
+          if (row.isChecked(QueueType.of(queue.arguments()))) {
+            throw new IllegalArgumentException(problem);
+          }
+          // Clients can declare it so, and then an export has it.
+          report.addWarning(Definition.withLine(text + ": " + problem, line));
+        });
     if (queue.isClassic()) {
       classicQueues.put(List.of(in, name), queue);
     }
-    String text = "queue '%s' in vhost '%s'".formatted(name, in);
     if (name.startsWith(RESERVED)) {
       report.addWarning(text + " is left out: a client declares it when it needs it");
       return;
@@ -472,16 +510,22 @@ final class DefinitionsReader {
     add(Definition.Kind.QUEUES, text, new QueueDeclarations(broker).place(in, declared, null));
   }
 
-  /** The default type of a virtual host is known only after the whole file. */
+  /**
+   * Without a type, a declaration takes that of the existing queue, or the default type of its
+   * virtual host, which is known only after the whole file.
+   */
   private Definition withClassicType(Definition definition) {
     if (!(definition.change() instanceof CatalogChange.DeclareQueue c)) {
       return definition;
     }
     QueueItem classic = classicQueues.get(List.of(c.vhost(), c.name()));
-    if (classic == null || broker.catalog().queue(c.vhost(), c.name()) != null) {
+    if (classic == null) {
       return definition;
     }
-    Map<String, Object> typed = classic.newArguments(broker.defaultQueueType(known(c.vhost())));
+    QueueDefinition existing = broker.catalog().queue(c.vhost(), c.name());
+    Map<String, Object> typed =
+        classic.newArguments(
+            existing == null ? broker.defaultQueueType(known(c.vhost())) : existing.type());
     return new Definition(
         definition.kind(),
         definition.name(),

@@ -21,6 +21,7 @@ import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.rights.PasswordHash;
 import java.io.IOException;
 import java.io.Writer;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -55,6 +56,9 @@ final class DefinitionsWriter {
   private final boolean hasSecrets;
   private final JsonWriter out;
 
+  /** The users whose passwords RabbitMQ cannot check. */
+  private final List<String> withOwnHash = new ArrayList<>();
+
   /**
    * @param components of the parameters that are written
    * @param vhost null for the whole cluster
@@ -74,7 +78,8 @@ final class DefinitionsWriter {
     this.out.setHtmlSafe(false);
   }
 
-  void write() throws IOException {
+  /** Returns warnings of what RabbitMQ would not get from the file. */
+  List<String> write() throws IOException {
     out.beginObject();
     // readers know by it which keys to expect
     out.name("rabbit_version").value(Release.RABBITMQ_VERSION);
@@ -112,6 +117,15 @@ final class DefinitionsWriter {
     out.endArray();
     out.endObject();
     out.flush();
+    return withOwnHash.isEmpty() ? List.of() : List.of(warnOfPasswords());
+  }
+
+  private String warnOfPasswords() {
+    int named = Math.min(withOwnHash.size(), ImportReport.MAX_TEXTS);
+    return "only Quorate can read the passwords of these users, so set them again after an import into RabbitMQ: '%s'%s"
+        .formatted(
+            String.join("', '", withOwnHash.subList(0, named)),
+            named == withOwnHash.size() ? "" : " and " + (withOwnHash.size() - named) + " more");
   }
 
   private boolean isChosen(String name) {
@@ -125,7 +139,7 @@ final class DefinitionsWriter {
     out.name("users").beginArray();
     for (UserDefinition user : users) {
       out.beginObject().name("name").value(user.name());
-      writePassword(hasSecrets ? user.password() : null);
+      writePassword(user.name(), hasSecrets ? user.password() : null);
       writeField("tags", new TreeSet<>(user.tags()));
       writeField("limits", new TreeMap<>(user.limits()));
       out.endObject();
@@ -180,7 +194,7 @@ final class DefinitionsWriter {
   }
 
   /** RabbitMQ takes a hash of its own; for it a user with another one has no password. */
-  private void writePassword(@Nullable PasswordHash password) throws IOException {
+  private void writePassword(String user, @Nullable PasswordHash password) throws IOException {
     boolean isOfRabbitMq = password != null && password.isOfRabbitMq();
     out.name("password_hash")
         .value(
@@ -193,6 +207,7 @@ final class DefinitionsWriter {
                 ? password.rabbitMqAlgorithm()
                 : "rabbit_password_hashing_sha256");
     if (password != null && !isOfRabbitMq) {
+      withOwnHash.add(user);
       out.name(UsersReader.OWN_HASH).beginObject();
       out.name("algorithm").value(password.algorithm().name());
       out.name("iterations").value(password.iterations());

@@ -17,11 +17,15 @@ public final class ImportReport {
    * Numbers of definitions of one kind.
    *
    * @param changed existed with other properties and are replaced
+   * @param differing exist with other properties and stay as they are
    */
-  public record Counts(int created, int changed, int unchanged) {
+  public record Counts(int created, int changed, int unchanged, int differing) {
     private Counts plus(Counts other) {
       return new Counts(
-          created + other.created, changed + other.changed, unchanged + other.unchanged);
+          created + other.created,
+          changed + other.changed,
+          unchanged + other.unchanged,
+          differing + other.differing);
     }
   }
 
@@ -48,6 +52,7 @@ public final class ImportReport {
   private final Map<Definition.Kind, Counts> counts = new EnumMap<>(Definition.Kind.class);
   private final Texts changed = new Texts();
   private final Texts refused = new Texts();
+  private final Texts omitted = new Texts();
   private final Texts warnings = new Texts();
   private final Texts needed = new Texts();
   private List<String> ties = List.of();
@@ -56,22 +61,32 @@ public final class ImportReport {
   ImportReport() {
     for (Definition.Kind kind : Definition.Kind.values()) {
       if (kind != Definition.Kind.PARAMETERS) { // few files have any
-        counts.put(kind, new Counts(0, 0, 0));
+        counts.put(kind, new Counts(0, 0, 0, 0));
       }
     }
   }
 
   void addCreated(Definition definition) {
-    counts.merge(definition.kind(), new Counts(1, 0, 0), Counts::plus);
+    counts.merge(definition.kind(), new Counts(1, 0, 0, 0), Counts::plus);
   }
 
   void addChanged(Definition definition) {
-    counts.merge(definition.kind(), new Counts(0, 1, 0), Counts::plus);
+    counts.merge(definition.kind(), new Counts(0, 1, 0, 0), Counts::plus);
     changed.add(definition.name());
   }
 
   void addUnchanged(Definition definition) {
-    counts.merge(definition.kind(), new Counts(0, 0, 1), Counts::plus);
+    counts.merge(definition.kind(), new Counts(0, 0, 1, 0), Counts::plus);
+  }
+
+  void addDiffering(Definition definition, String difference) {
+    counts.merge(definition.kind(), new Counts(0, 0, 0, 1), Counts::plus);
+    omitted.add("the existing one stays: " + difference);
+  }
+
+  /** The cluster will not have a definition as the file has it, but that stops no other one. */
+  void addOmitted(String text) {
+    omitted.add(text);
   }
 
   void addRefused(String text) {
@@ -127,9 +142,15 @@ public final class ImportReport {
     return all;
   }
 
-  /** The policies that tie; then what is left out or has no effect, and why. */
+  /** Those of the warnings that name what the cluster does not get as the file has it. */
+  public List<String> omitted() {
+    return omitted.all();
+  }
+
+  /** The policies that tie; then what is omitted; then what else has no effect, and why. */
   public List<String> warnings() {
     List<String> all = new ArrayList<>(ties);
+    all.addAll(omitted.all());
     all.addAll(warnings.all());
     return all;
   }

@@ -147,17 +147,30 @@ public record JsonItem(JsonObject json) {
   public Map<String, Long> limits(String key) {
     Map<String, Long> limits = new LinkedHashMap<>();
     item(key)
-        .table()
+        .json
+        .asMap()
         .forEach(
             (name, value) -> {
-              if (!(value instanceof Long number)) {
-                throw invalid(key, "integers", item(key).json.get(name));
+              Long number = wholeNumber(value);
+              if (number == null) {
+                throw invalid(key, "integers without quotes", value);
               }
               if (number >= 0) {
                 limits.put(name, number);
               }
             });
     return Map.copyOf(limits);
+  }
+
+  /** A number such as {@code 60000}, {@code 60000.0} or {@code 6e4}; null for any other value. */
+  static @Nullable Long wholeNumber(JsonElement value) {
+    try {
+      return value instanceof JsonPrimitive one && one.isNumber()
+          ? Long.valueOf(one.getAsBigDecimal().longValueExact())
+          : null;
+    } catch (ArithmeticException | NumberFormatException e) {
+      return null;
+    }
   }
 
   /** The object as an AMQP table, see {@link io.quorate.raftqueue.api.catalog.CatalogChange}. */

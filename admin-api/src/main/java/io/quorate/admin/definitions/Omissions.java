@@ -30,13 +30,20 @@ final class Omissions {
   private final Catalog catalog;
   private final ImportReport report;
   private final Set<Resource> resources;
+  private final Set<Resource> declared = new HashSet<>();
   private final boolean isExport;
   private final List<Definition> policies = new ArrayList<>();
 
   /**
    * @param reader has read the file
+   * @param definitions that the reader has returned
    */
-  Omissions(Catalog catalog, ImportReport report, DefinitionsReader reader) {
+  Omissions(
+      Catalog catalog,
+      ImportReport report,
+      DefinitionsReader reader,
+      List<Definition> definitions) {
+    definitions.stream().map(Definition::declared).filter(Objects::nonNull).forEach(declared::add);
     this.catalog = catalog;
     this.report = report;
     this.resources = new HashSet<>(reader.leftOut());
@@ -49,9 +56,9 @@ final class Omissions {
    * @param exists whether the catalog has an earlier definition of that name
    */
   void add(Definition definition, boolean exists) {
-    Resource declared = definition.declared();
-    if (declared != null) {
-      resources.add(declared);
+    Resource refused = definition.declared();
+    if (refused != null) {
+      resources.add(refused);
     } else if (definition.policy() != null) {
       policies.add(definition);
     } else if (exists && definition.kind() == Definition.Kind.VHOSTS) {
@@ -72,6 +79,25 @@ final class Omissions {
         && (isExport
             || isLeftOut(new Resource(binding.vhost(), false, binding.source()))
             || isLeftOut(new Resource(binding.vhost(), binding.toQueue(), binding.destination())));
+  }
+
+  /**
+   * Whether a binding needs an exchange that neither the file nor the cluster has. No client would
+   * bring it back: some releases of RabbitMQ leave internal exchanges out of their exports.
+   */
+  boolean lacksExchange(CatalogChange change) {
+    BindingDefinition binding = change instanceof CatalogChange.Bind c ? c.binding() : null;
+    return binding != null
+        && (isUnknown(new Resource(binding.vhost(), false, binding.source()))
+            || (!binding.toQueue()
+                && isUnknown(new Resource(binding.vhost(), false, binding.destination()))));
+  }
+
+  private boolean isUnknown(Resource exchange) {
+    return !declared.contains(exchange)
+        && !resources.contains(exchange)
+        && !exchange.name().startsWith("amq.")
+        && catalog.exchange(exchange.vhost(), exchange.name()) == null;
   }
 
   private boolean isLeftOut(Resource end) {

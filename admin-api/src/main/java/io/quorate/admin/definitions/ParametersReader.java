@@ -38,7 +38,7 @@ record ParametersReader(Catalog catalog, Bridges bridges, ImportReport report) {
         problem = e.getMessage();
       }
     }
-    report.addWarning(
+    report.addOmitted(
         "%s '%s' in vhost '%s' is left out: %s".formatted(component, name, vhost, problem));
     return Optional.empty();
   }

@@ -1,13 +1,17 @@
 package io.quorate.admin.definitions;
 
 import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.Slip;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.rights.Permissions;
 import io.quorate.raftqueue.api.rights.Permissions.TopicPermissions;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BiConsumer;
 
 /** Reads the users of a file with their passwords and permissions. For one file. */
 final class UsersReader {
@@ -18,6 +22,7 @@ final class UsersReader {
   private final Catalog catalog;
   private final ImportReport report;
   private final String version;
+  private final BiConsumer<String, List<Slip>> judge;
   private final Map<String, UserDefinition> users = new LinkedHashMap<>();
 
   /**
@@ -28,8 +33,11 @@ final class UsersReader {
 
   /**
    * @param version of the broker that has written the file; empty without one
+   * @param judge gets the name of a definition and its slips, and throws if it is refused
    */
-  UsersReader(Catalog catalog, ImportReport report, String version) {
+  UsersReader(
+      Catalog catalog, ImportReport report, String version, BiConsumer<String, List<Slip>> judge) {
+    this.judge = judge;
     this.catalog = catalog;
     this.report = report;
     this.version = version;
@@ -72,7 +80,9 @@ final class UsersReader {
   void readUser(JsonItem item) {
     String name = item.text("name");
     UserDefinition old = Objects.requireNonNullElse(catalog.user(name), UserItem.newUser(name));
-    users.put(name, new UserItem(item, version, report::addWarning).applyTo(old));
+    UserDefinition user = new UserItem(item, version, report::addWarning).applyTo(old);
+    judge.accept("user '" + name + "'", Slips.of(catalog, new CatalogChange.PutUser(user)));
+    users.put(name, user);
   }
 
   /** The user of an item, with its rights in the virtual host of that item alone. */
@@ -95,6 +105,7 @@ final class UsersReader {
   }
 
   private void put(JsonItem item, UserDefinition part) {
+    judge.accept("user '" + part.name() + "'", Slips.inRights(catalog, part));
     users.computeIfAbsent(part.name(), catalog::user);
     rights.computeIfAbsent(part.name(), name -> new HashMap<>()).put(item.text("vhost"), part);
   }

@@ -30,6 +30,7 @@ import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
+import io.quorate.raftqueue.api.catalog.Slip;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.rights.PasswordHash;
@@ -98,6 +99,10 @@ final class AccessServiceImpl implements Methods.Service {
             done ->
                 PutUserResponse.newBuilder()
                     .setRandomPassword(request.getRandomPassword())
+                    .addAllWarnings(
+                        Slip.ofTags(request.getTags().getValuesList()).stream()
+                            .map(Slip::text)
+                            .toList())
                     .build());
   }
 

@@ -25,6 +25,7 @@ import java.io.StringReader;
 import java.io.UncheckedIOException;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -77,22 +78,28 @@ final class DefinitionsServiceImpl implements Methods.Service {
     ServerCallStreamObserver<ExportDefinitionsResponse> stream =
         (ServerCallStreamObserver<ExportDefinitionsResponse>) observer;
     Consumer<@Nullable Throwable> audit = Authorization.audit();
-    ByteString file;
+    ByteString.Output written = ByteString.newOutput();
+    List<String> warnings;
     try {
-      file = write(request.hasVhost() ? request.getVhost() : null);
+      warnings = write(request.hasVhost() ? request.getVhost() : null, written);
     } catch (RuntimeException e) {
       audit.accept(e);
       observer.onError(Replies.status(e, 0).asException());
       return;
     }
     audit.accept(null);
+    ByteString file = written.toByteString();
     AtomicInteger next = new AtomicInteger();
     stream.setOnReadyHandler(
         () -> {
           while (stream.isReady() && next.get() < file.size()) {
             int from = next.getAndAdd(PART_BYTES);
             ByteString part = file.substring(from, Math.min(file.size(), from + PART_BYTES));
-            stream.onNext(ExportDefinitionsResponse.newBuilder().setData(part).build());
+            stream.onNext(
+                ExportDefinitionsResponse.newBuilder()
+                    .setData(part)
+                    .addAllWarnings(from == 0 ? warnings : List.of())
+                    .build());
             if (next.get() >= file.size()) {
               stream.onCompleted();
             }
@@ -100,14 +107,12 @@ final class DefinitionsServiceImpl implements Methods.Service {
         });
   }
 
-  private ByteString write(@Nullable String vhost) {
-    ByteString.Output file = ByteString.newOutput();
+  private List<String> write(@Nullable String vhost, ByteString.Output file) {
     try (Writer out = new OutputStreamWriter(file, StandardCharsets.UTF_8)) {
-      definitions.exportTo(vhost, out);
+      return definitions.exportTo(vhost, out);
     } catch (IOException e) {
       throw new UncheckedIOException(e); // memory is always writable
     }
-    return file.toByteString();
   }
 
   /** A file that a caller sends, and then its import. */

@@ -53,6 +53,7 @@ record DefinitionsResource(Services services) implements Routes.Resource {
       List<String> changed,
       List<String> refused,
       List<String> warnings,
+      List<String> omitted,
       @Nullable ChangeImpact impact) {}
 
   /** Older scripts use it, and RabbitMQ still serves it. */
@@ -98,7 +99,7 @@ record DefinitionsResource(Services services) implements Routes.Resource {
             refreshed -> {
               StringWriter file = new StringWriter();
               try {
-                services.definitions().exportTo(vhost, file);
+                services.definitions().exportTo(vhost, file).forEach(call::warn);
               } catch (IOException e) {
                 throw new UncheckedIOException(e); // memory is always writable
               }
@@ -145,6 +146,7 @@ record DefinitionsResource(Services services) implements Routes.Resource {
         report.changed(),
         report.refused(),
         report.warnings(),
+        report.omitted(),
         impact);
   }
 
@@ -155,6 +157,7 @@ record DefinitionsResource(Services services) implements Routes.Resource {
     }
     report.refused().forEach(call::warn);
     report.warnings().forEach(call::warn);
-    return Reply.NO_CONTENT;
+    // As in RabbitMQ, it is no error if a queue exists with other arguments.
+    return report.omitted().isEmpty() ? Reply.NO_CONTENT : Reply.ok(describe(report, null));
   }
 }

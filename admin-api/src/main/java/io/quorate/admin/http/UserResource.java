@@ -1,5 +1,6 @@
 package io.quorate.admin.http;
 
+import io.quorate.raftqueue.api.catalog.Slip;
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.definitions.UserItem;
 import io.quorate.admin.http.VhostResource.LimitsView;
@@ -162,6 +163,7 @@ record UserResource(Services services) implements Routes.Resource {
       throw HttpError.badRequest("expected password or password_hash, got both");
     }
     call.input().checkFields(body.item("limits"), UserDefinition.LIMITS);
+    Slip.ofTags(body.texts("tags")).forEach(slip -> call.warn(slip.text()));
     return new UserItem(body, "", call::warn);
   }
 

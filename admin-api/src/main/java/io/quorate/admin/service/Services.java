@@ -110,6 +110,12 @@ public record Services(
         change -> changes().by(user).make(change, isPlan));
   }
 
+  /** As {@link #operations}, for definitions that return from the trash with their old names. */
+  public VhostOperations restorations(UserDefinition user, String vhost) {
+    return new VhostOperations(
+        broker, access(user, vhost), vhost, null, changes().by(user)::makeAsItIs);
+  }
+
   public Access access(UserDefinition user, String vhost) {
     Access access = Access.of(catalog(), user, vhost);
     if (access == null) {

@@ -4,12 +4,14 @@ import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.raftqueue.api.access.SuperStreams;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.QueueArgument;
+import io.quorate.raftqueue.api.catalog.Slip;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +32,10 @@ public record SuperStreamChanges(
     Map<String, Object> typed = new HashMap<>(arguments);
     if (!"stream".equals(typed.computeIfAbsent(QueueArgument.TYPE.label(), key -> "stream"))) {
       throw invalid("invalid type of a super stream: expected stream");
+    }
+    Optional<Slip> slip = Slip.ofOuterSpace("the name of the super stream", name);
+    if (slip.isPresent() && exchange() == null) {
+      throw invalid(slip.get().text());
     }
     // A plan of one partition refuses invalid arguments, and other ones than it has.
     return services

@@ -295,7 +295,7 @@ class DefinitionsTest {
         .contains("users 0 0 1", "queues 0 0 1");
     ImportReport report = read(file.formatted(2, "second"), APPLY);
     assertThat(report.changed()).containsExactly("user 'u'");
-    assertThat(report.warnings()).singleElement().asString().startsWith("the existing one stays: ");
+    assertThat(report.omitted()).singleElement().asString().startsWith("the existing one stays: ");
     assertThat(cluster.catalog.queue("/", "q").arguments()).isEqualTo(Map.of("x-max-length", 1L));
     UserDefinition user = cluster.catalog.user("u");
     assertThat(user.password().matches("second")).isTrue();

@@ -134,10 +134,9 @@ class OmissionsTest {
         .singleElement()
         .asString()
         .startsWith("'queues' is not a list");
-    assertThat(read("'polices': [" + LOW + "]", false).warnings())
-        .singleElement()
-        .asString()
-        .startsWith("section 'polices' is left out");
+    assertThat(read("'polices': [" + LOW + "]", false).refused())
+        .first()
+        .isEqualTo("unknown field 'polices': did you mean 'policies'?");
   }
 
   /** {@code rabbitmqctl export_definitions} writes the bindings of exclusive queues. */

@@ -219,6 +219,10 @@ final class Validity {
     if (policy.operator() && policy.settings().containsKey(retryType) && level < Release.LEVEL_5) {
       refused = QueueArguments.needsUpgrade(retryType); // release 0.4.0 would ignore it there
     }
+    if (policy.settings().containsKey(PolicyDefinition.DISCONNECTED_TIMEOUT)
+        && level < Release.LEVEL_5) {
+      refused = QueueArguments.needsUpgrade(PolicyDefinition.DISCONNECTED_TIMEOUT);
+    }
     return refused == null ? checkFederation(policy) : refused;
   }
 

@@ -85,7 +85,7 @@ record DefinitionRestore(Services services, UserDefinition user, DefinitionEntry
     boolean isNew = services.catalog().exchange(entry.vhost(), entry.name()) == null;
     CompletableFuture<?> declared =
         isNew
-            ? services.operations(client, entry.vhost(), false).declareExchange(exchange)
+            ? services.restorations(client, entry.vhost()).declareExchange(exchange)
             : completedFuture(null);
     RestoreSteps steps = new RestoreSteps(services, client, entry.vhost());
     return declared

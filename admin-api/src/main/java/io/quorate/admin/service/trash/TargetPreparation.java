@@ -90,7 +90,7 @@ final class TargetPreparation {
   }
 
   private VhostOperations operations() {
-    return services.operations(user, vhost, false);
+    return services.restorations(user, vhost);
   }
 
   private CompletableFuture<QueueDefinition> declare() {

@@ -46,7 +46,7 @@ public final class Suggestions {
       return given.equals(known);
     }
     int slips = known.length() < 8 ? 1 : 2;
-    String stem = given.length() > MIN_LETTERS ? given.replaceFirst("s$", "") : given;
+    String stem = given.length() > MIN_LETTERS ? given.replaceFirst("[sy]$", "") : given;
     return known.startsWith(stem)
         || (given.length() <= known.length() + slips && distance(given, known) <= slips);
   }

@@ -42,6 +42,7 @@ class SuggestionsTest {
             "name ", "name",
             "tag", "tags")
         .forEach((given, meant) -> assertThat(Suggestions.nearMiss(given, known)).contains(meant));
+    assertThat(Suggestions.nearMiss("policy", List.of("policies"))).contains("policies");
     for (String other : List.of("name", "node", "description", "comment", "a", "", "_")) {
       assertThat(Suggestions.nearMiss(other, known)).as(other).isEmpty();
     }

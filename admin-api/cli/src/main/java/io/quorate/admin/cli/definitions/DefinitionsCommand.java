@@ -24,6 +24,7 @@ import io.quorate.raftqueue.system.TextFile;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +54,7 @@ public final class DefinitionsCommand extends CommandGroup {
       name = "export",
       description = {
         "Write the definitions to a file that only you can read, since it has password hashes.",
-        "RabbitMQ can import it."
+        "RabbitMQ can import it, except for the passwords of the users that the command names."
       })
   void export(
       @Parameters(
@@ -66,10 +67,12 @@ public final class DefinitionsCommand extends CommandGroup {
     if (vhost != null) {
       request.setVhost(vhost);
     }
-    ByteString exported;
+    ExportDefinitionsResponse whole;
     try (AdminClient client = root.connect()) {
-      exported = client.stream((channel, ms) -> receive(channel, ms, request.build()));
+      whole = client.stream((channel, ms) -> receive(channel, ms, request.build()));
     }
+    whole.getWarningsList().forEach(root::printNote);
+    ByteString exported = whole.getData();
     if (file == null || List.of("-", "/dev/stdout").contains(file.toString())) {
       PrintWriter out = spec.commandLine().getOut();
       out.println(exported.toStringUtf8());
@@ -84,16 +87,17 @@ public final class DefinitionsCommand extends CommandGroup {
     }
   }
 
-  private static ByteString receive(Channel channel, long ms, ExportDefinitionsRequest request) {
+  private static ExportDefinitionsResponse receive(
+      Channel channel, long ms, ExportDefinitionsRequest request) {
     BlockingClientCall<?, ExportDefinitionsResponse> call =
         DefinitionsServiceGrpc.newBlockingV2Stub(channel).exportDefinitions(request);
-    ByteString file = ByteString.EMPTY;
+    ExportDefinitionsResponse.Builder whole = ExportDefinitionsResponse.newBuilder();
     ExportDefinitionsResponse part = AdminClient.read(call, ms);
     while (part != null) {
-      file = file.concat(part.getData());
+      whole.setData(whole.getData().concat(part.getData())).addAllWarnings(part.getWarningsList());
       part = AdminClient.read(call, STALL_MS);
     }
-    return file;
+    return whole.build();
   }
 
   // ---- import
@@ -104,7 +108,8 @@ public final class DefinitionsCommand extends CommandGroup {
         "Create and replace what a file has. It can be an export of RabbitMQ.",
         "",
         "The whole file is checked first. If something in it is refused, nothing changes. Nothing"
-            + " is deleted; existing exchanges, queues and bindings stay as they are. If its policies"
+            + " is deleted; existing exchanges, queues and bindings stay as they are. If one of them differs"
+            + " from the file, the rest is imported and the command exits with 1. If its policies"
             + " remove waiting messages, the command counts them and asks first."
       },
       footer = {
@@ -122,7 +127,7 @@ public final class DefinitionsCommand extends CommandGroup {
       @Option(
               names = "--skip-refused",
               description =
-                  "Leave out what is refused, unless the rest would then mean something else.")
+                  "Leave out what is refused, unless the rest would then mean something else. Exit with 0 although parts are not imported.")
           boolean skipRefused) {
     ByteString content;
     try {
@@ -157,6 +162,11 @@ public final class DefinitionsCommand extends CommandGroup {
           skipRefused && !change.plan
               ? "the file cannot be imported without the refused parts: change it"
               : "nothing was imported, since a part of the file is refused: change it, or use --skip-refused");
+    }
+    if (report.getOmittedCount() > 0 && !skipRefused) {
+      throw AdminException.failed(
+          "the cluster %s not have all that the file says: change what is listed as not imported, or accept that with --skip-refused"
+              .formatted(change.plan ? "would" : "does"));
     }
   }
 
@@ -205,17 +215,23 @@ public final class DefinitionsCommand extends CommandGroup {
   }
 
   static void print(ImportReport report, PrintWriter out) {
-    new Table<>(report.getCountsList())
-        .left("KIND", ImportCounts::getKind)
-        .right("CREATED", ImportCounts::getCreated)
-        .right("CHANGED", ImportCounts::getChanged)
-        .right("UNCHANGED", ImportCounts::getUnchanged)
-        .print(out);
+    Table<ImportCounts> table =
+        new Table<>(report.getCountsList())
+            .left("KIND", ImportCounts::getKind)
+            .right("CREATED", ImportCounts::getCreated)
+            .right("CHANGED", ImportCounts::getChanged)
+            .right("UNCHANGED", ImportCounts::getUnchanged);
+    boolean hasDiffering = report.getCountsList().stream().anyMatch(one -> one.getDiffering() > 0);
+    (hasDiffering ? table.right("DIFFERING", ImportCounts::getDiffering) : table).print(out);
+    List<String> warnings = new ArrayList<>(report.getWarningsList());
+    warnings.removeAll(report.getOmittedList());
     print("Changed:", report.getChangedList(), out);
-    print("Warnings:", report.getWarningsList(), out);
+    print("Warnings:", warnings, out);
+    print("Not imported:", report.getOmittedList(), out);
     print("Refused:", report.getRefusedList(), out);
     out.println();
-    out.println(report.getApplied() ? "Imported." : "Nothing has changed: this is only a plan.");
+    String done = report.getOmittedCount() == 0 ? "Imported." : "The rest is imported.";
+    out.println(report.getApplied() ? done : "Nothing has changed: this is only a plan.");
   }
 
   static void print(String title, List<String> texts, PrintWriter out) {

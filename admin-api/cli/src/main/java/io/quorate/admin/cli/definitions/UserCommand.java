@@ -132,6 +132,7 @@ public final class UserCommand extends CommandGroup {
 
   private void put(PutUserRequest request, String done) {
     PutUserResponse reply = root.call(AccessServiceGrpc.getPutUserMethod(), request);
+    reply.getWarningsList().forEach(root::printNote);
     root.printLine(reply, done + Words.onlyPlanned(request.getPlan()));
     if (!reply.getRandomPassword().isEmpty() && !root.isJson()) {
       spec.commandLine().getOut().println("Password: " + reply.getRandomPassword());

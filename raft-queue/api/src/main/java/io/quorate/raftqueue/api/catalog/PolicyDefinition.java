@@ -25,6 +25,9 @@ public record PolicyDefinition(
     int priority,
     Map<String, Object> settings) {
 
+  /** How long RabbitMQ 4.3 waits for a consumer whose node is cut off. From level 5 on. */
+  public static final String DISCONNECTED_TIMEOUT = "consumer-disconnected-timeout";
+
   /**
    * Keys of RabbitMQ that are valid and have no effect: they replicate, place or store queues,
    * which Quorate does by its own rules. A policy with such keys alone still keeps those of lower
@@ -32,6 +35,7 @@ public record PolicyDefinition(
    */
   public static final Set<String> WITHOUT_EFFECT =
       Set.of(
+          DISCONNECTED_TIMEOUT,
           "ha-mode",
           "ha-params",
           "ha-promote-on-failure",
@@ -78,6 +82,7 @@ public record PolicyDefinition(
           "ha-promote-on-shutdown",
           "ha-sync-mode",
           "target-group-size",
+          DISCONNECTED_TIMEOUT,
           HISTORY_STREAM);
 
   /** Names the exchange for unroutable messages. The argument of an exchange has the same name. */

@@ -66,6 +66,10 @@ public record UserDefinition(
   /** May publish messages with the user id of another user. */
   public static final String IMPERSONATOR = "impersonator";
 
+  /** The tags that give a right. A user can have others, for the tools of its owner. */
+  public static final List<String> TAGS =
+      List.of(ADMINISTRATOR, "monitoring", "policymaker", "management", IMPERSONATOR);
+
   /** A user without dormant topic permissions. */
   public UserDefinition(
       String name,

@@ -1,0 +1,55 @@
+package io.quorate.raftqueue.api.catalog;
+
+import io.quorate.raftqueue.settings.Suggestions;
+import io.quorate.raftqueue.system.PlainText;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Something that a person has typed, which is valid but hardly meant.
+ *
+ * @param isRefused whether nobody means it; otherwise it gets a warning
+ */
+public record Slip(String text, boolean isRefused) {
+
+  /** The tags that give no right, sorted. A near miss of a tag that gives one is refused. */
+  public static List<Slip> ofTags(Collection<String> tags) {
+    return tags.stream()
+        .filter(tag -> !UserDefinition.TAGS.contains(tag))
+        .sorted()
+        .map(Slip::ofTag)
+        .toList();
+  }
+
+  private static Slip ofTag(String tag) {
+    Optional<String> meant = Suggestions.nearMiss(tag, UserDefinition.TAGS);
+    String expected =
+        meant
+            .map(one -> "did you mean '" + one + "'?")
+            .orElse("expected one of " + UserDefinition.TAGS);
+    return new Slip(
+        "the tag '%s' gives no right: %s".formatted(PlainText.printable(tag), expected),
+        meant.isPresent());
+  }
+
+  /**
+   * A space at the start or the end of a text, where no list shows it.
+   *
+   * @param subject such as {@code the name of the queue}
+   */
+  public static Optional<Slip> ofOuterSpace(String subject, String text) {
+    String meant = PlainText.strip(text);
+    return meant.equals(text)
+        ? Optional.empty()
+        : Optional.of(
+            new Slip(
+                "%s begins or ends with a space: expected '%s', got '%s'"
+                    .formatted(subject, PlainText.printable(meant), PlainText.printable(text)),
+                true));
+  }
+
+  public Slip asWarning() {
+    return new Slip(text, false);
+  }
+}
