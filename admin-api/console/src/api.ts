@@ -16,7 +16,7 @@ export function whenLoggedOut(action: () => void) {
 
 /** A body that is a text is sent as it is. */
 export async function call<T = unknown>(method: string, path: string, body?: unknown, headers: Record<string, string> = {}): Promise<T> {
-  const text = await send(method, path, body, headers)
+  const { text } = await send(method, path, body, headers)
   return (text ? JSON.parse(text) : undefined) as T
 }
 
@@ -33,7 +33,8 @@ async function send(method: string, path: string, body: unknown, headers: Record
   }
   const text = await reply.text()
   if (reply.ok) {
-    return text
+    // the header begins with the number of its warnings
+    return { text, warning: reply.headers.get('Quorate-Warnings')?.replace(/^\d+; /, '') }
   }
   // a proxy in front of the node has its own error pages
   const json = text && reply.headers.get('Content-Type')?.includes('json') ? JSON.parse(text) : undefined
@@ -48,9 +49,11 @@ async function send(method: string, path: string, body: unknown, headers: Record
 
 export const get = <T>(path: string) => call<T>('GET', path)
 
-/** Saves a reply as a file. */
+/** Saves a reply as a file, and returns what the node warns of. */
 export async function download(path: string, name: string) {
-  save(new Blob([await send('GET', path, undefined, {})], { type: 'application/json' }), name)
+  const { text, warning } = await send('GET', path, undefined, {})
+  save(new Blob([text], { type: 'application/json' }), name)
+  return warning
 }
 
 export function save(content: Blob, name: string) {

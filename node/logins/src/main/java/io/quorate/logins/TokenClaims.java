@@ -19,10 +19,17 @@ final class TokenClaims {
 
   TokenClaims(SettingValues settings) {
     this.audience = settings.get(TokenSettings.AUDIENCE);
-    this.prefix = settings.get(TokenSettings.SCOPE_PREFIX).replace("{audience}", audience);
+    this.prefix = prefixOf(settings);
     this.userClaims = split(settings.get(TokenSettings.USER_CLAIM));
     this.scopeClaims = split(settings.get(TokenSettings.SCOPE_CLAIM));
     this.aliases = settings.get(TokenSettings.SCOPE_ALIASES);
+  }
+
+  /** What the scopes for this broker begin with. */
+  static String prefixOf(SettingValues settings) {
+    return settings
+        .get(TokenSettings.SCOPE_PREFIX)
+        .replace("{audience}", settings.get(TokenSettings.AUDIENCE));
   }
 
   private static List<String> split(String names) {

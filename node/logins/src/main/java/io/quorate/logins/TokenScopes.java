@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class TokenScopes {
 
   private static final Set<String> RIGHTS = Set.of("configure", "write", "read");
-  private static final String TAG = "tag:";
+  static final String TAG = "tag:";
   private static final Pattern VARIABLE = Pattern.compile("\\{([^{}.*]+)\\}");
 
   /**

@@ -1,9 +1,11 @@
 package io.quorate.node.config;
 
 import io.quorate.frontend.core.AmqpSettings;
+import io.quorate.logins.ConfiguredTags;
 import io.quorate.logins.TokenSettings;
 import io.quorate.node.config.rabbitmq.RabbitMqConfiguration;
 import io.quorate.node.config.rabbitmq.Translation;
+import io.quorate.raftqueue.api.catalog.Slip;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
@@ -15,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The valid values of all settings. Immutable. */
@@ -332,10 +335,24 @@ public final class Configuration {
       }
     }
 
+    private void checkTags(Setting<?> setting, Set<String> tags) {
+      Value value = values.get(setting);
+      if (value != null) {
+        for (Slip slip : Slip.ofTags(tags)) {
+          (slip.isRefused() ? problems : warnings)
+              .add("%s: %s: %s".formatted(value.source, setting.name(), slip.text()));
+        }
+      }
+    }
+
+    private Configuration snapshot(Sources sources) {
+      return new Configuration(
+          Map.copyOf(values), List.copyOf(otherFiles), List.copyOf(warnings), sources);
+    }
+
     private Configuration build(Sources sources) throws ConfigurationException {
-      Configuration configuration =
-          new Configuration(
-              Map.copyOf(values), List.copyOf(otherFiles), List.copyOf(warnings), sources);
+      ConfiguredTags.of(snapshot(sources).settings()).forEach(this::checkTags);
+      Configuration configuration = snapshot(sources);
       if (problems.isEmpty()) {
         problems.addAll(Consistency.problems(configuration));
       }

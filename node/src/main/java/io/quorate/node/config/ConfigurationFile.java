@@ -3,6 +3,7 @@ package io.quorate.node.config;
 import io.quorate.node.config.rabbitmq.RabbitMqConfiguration;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.Suggestions;
+import io.quorate.raftqueue.system.PlainText;
 import io.quorate.raftqueue.system.TextFile;
 import java.io.File;
 import java.nio.file.Files;
@@ -21,10 +22,6 @@ import java.util.regex.Pattern;
 final class ConfigurationFile {
 
   private static final long LIMIT_BYTES = 1024 * 1024;
-
-  /** Text from a web page or a word processor has spaces that {@link String#strip} keeps. */
-  private static final Pattern OUTER_SPACE =
-      Pattern.compile("^[\\h\\s\u200B]+|(?<![\\h\\s\u200B])[\\h\\s\u200B]+$");
 
   private static final Pattern QUOTED =
       Pattern.compile("(?:\"([^\"]*)\"|'([^']*)'|[“„‘]([^“”’]*)[”“’])(?:\\h*#.*)?");
@@ -54,7 +51,7 @@ final class ConfigurationFile {
     }
     List<String> lines;
     try {
-      lines = TextFile.read(file).lines().map(ConfigurationFile::strip).toList();
+      lines = TextFile.read(file).lines().map(PlainText::strip).toList();
     } catch (TextFile.UnreadableException e) {
       builder.problem("configuration file " + e.getMessage());
       return;
@@ -68,13 +65,9 @@ final class ConfigurationFile {
     }
   }
 
-  private static String strip(String text) {
-    return OUTER_SPACE.matcher(text).replaceAll("").strip();
-  }
-
   private void readLine(String line, String source, int number) {
     int equals = line.indexOf('=');
-    String name = strip(line.substring(0, Math.max(0, equals)));
+    String name = PlainText.strip(line.substring(0, Math.max(0, equals)));
     if (!name.matches("[\\p{L}\\p{N}_.-]+")) {
       // The rest of the line can be a password.
       builder.problem(
@@ -90,7 +83,7 @@ final class ConfigurationFile {
     String rest = line.substring(equals + 1);
     Setting<?> setting = Settings.named(name);
     if (setting == null) {
-      builder.problem(source + ": " + explainUnknown(name, strip(upTo(COMMENT, rest))));
+      builder.problem(source + ": " + explainUnknown(name, PlainText.strip(upTo(COMMENT, rest))));
     } else {
       builder.set(setting, value(setting, rest, source), source);
     }
@@ -98,7 +91,7 @@ final class ConfigurationFile {
 
   /** The value in the part of a line after its '='. */
   private String value(Setting<?> setting, String rest, String source) {
-    String whole = strip(rest);
+    String whole = PlainText.strip(rest);
     Matcher quoted = QUOTED.matcher(whole);
     String value;
     if (quoted.matches()) {
@@ -114,9 +107,9 @@ final class ConfigurationFile {
                         ? "and the text after it are a part of " + setting.name()
                         : "begins a comment, which is no part of " + setting.name()));
       }
-      return strip(uncommented);
+      return PlainText.strip(uncommented);
     } else {
-      value = strip(upTo(COMMENT, rest));
+      value = PlainText.strip(upTo(COMMENT, rest));
     }
     // A node that left a directory with such a name would start empty.
     if (Configuration.isPath(setting) && !value.equals(whole) && new File(whole).exists()) {

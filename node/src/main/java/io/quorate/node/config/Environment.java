@@ -2,6 +2,7 @@ package io.quorate.node.config;
 
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.Suggestions;
+import java.io.File;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
@@ -18,6 +19,10 @@ final class Environment {
   /** Variables of the scripts; not settings. */
   private static final Set<String> SCRIPT_VARIABLES =
       Set.of("QUORATE_HOME", "QUORATE_HEAP", "QUORATE_JAVA_OPTS", "QUORATE_CONFIG", AOT_CACHE);
+
+  /** A node can start although these name nothing that it can read. */
+  private static final Set<Setting<?>> OPTIONAL_INPUTS =
+      Set.of(NodeSettings.RABBITMQ_DIR, NodeSettings.DEFINITIONS_FILE);
 
   private Environment() {}
 
@@ -49,6 +54,12 @@ final class Environment {
       Setting<?> setting = byName.get(name);
       if (setting != null) {
         builder.set(setting, entry.getValue(), "environment variable " + variable);
+        String path = entry.getValue().strip();
+        if (OPTIONAL_INPUTS.contains(setting) && !path.isEmpty() && !new File(path).canRead()) {
+          builder.warn(
+              "environment variable %s: %s does not exist, or the node may not read it"
+                  .formatted(variable, path));
+        }
       } else {
         reportUnknown(name, byName.keySet(), builder);
       }

@@ -311,12 +311,12 @@ public final class RabbitMqConfiguration {
     to.cap("consumer_timeout", Duration.ofDays(3650).toMillis());
     translateTime("consumer_timeout", "shard.consumer-timeout", "ms", "0s");
     to.cap("initial_frame_max", 64 << 10);
-    translateCount("initial_frame_max", "amqp.initial-frame-max", "64KiB");
-    translateCount("channel_max", "amqp.channel-max", "65535");
-    translateCount("channel_max_per_node", "amqp.max-channels", "10000000");
-    translateCount("connection_max", "amqp.max-connections", "1000000");
-    translateCount("frame_max", "amqp.frame-max", "1MiB");
-    translateCount("stream.frame_max", "stream.frame-max", "16MiB");
+    translateCount("amqp.initial-frame-max", "64KiB", "initial_frame_max");
+    translateCount("amqp.channel-max", "65535", "max_channels_per_connection", "channel_max");
+    translateCount("amqp.max-channels", "10000000", "channel_max_per_node");
+    translateCount("amqp.max-connections", "1000000", "max_connections", "connection_max");
+    translateCount("amqp.frame-max", "1MiB", "frame_max");
+    translateCount("stream.frame-max", "16MiB", "stream.frame_max");
     to.copy("amqp.max-message-bytes", "max_message_size");
     to.copy("mqtt.prefetch", "mqtt.prefetch");
     to.copy("mqtt.max-topic-aliases", "mqtt.topic_alias_maximum");
@@ -339,8 +339,8 @@ public final class RabbitMqConfiguration {
                     time));
   }
 
-  private void translateCount(String key, String setting, String most) {
-    to.take(key)
+  private void translateCount(String setting, String most, String... keys) {
+    to.take(keys)
         .ifPresent(n -> to.set(setting, n.is("0") || n.is("infinity") ? most : n.value(), n));
   }
 

@@ -1,5 +1,6 @@
 package io.quorate.node.config.rabbitmq;
 
+import io.quorate.raftqueue.system.PlainText;
 import io.quorate.raftqueue.system.TextFile;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -29,7 +31,7 @@ final class RabbitMqFiles {
 
   /** Unlike in Quorate's files, '#' ends a value even without a space before it. */
   private static final Pattern SETTING =
-      Pattern.compile("([\\w.\\\\-]+)\\s*=\\s*(?:'([^']*)'|([^#]*?))\\s*(?:#.*)?");
+      Pattern.compile("([\\w.\\\\-]+)\\h*=\\h*(?:'([^']*)'|([^#]*?))\\h*(?:#.*)?");
 
   private static final Pattern ELEMENT =
       Pattern.compile("(.*auth_backends|auth_mechanisms|auth_ldap\\.servers)\\.[0-9].*");
@@ -37,7 +39,7 @@ final class RabbitMqFiles {
   /** Around a value with several lines. */
   private static final String FENCE = "'''";
 
-  private static final Pattern INCLUDE = Pattern.compile("include\\s+([\\w.*/-]+)\\s*(?:#.*)?");
+  private static final Pattern INCLUDE = Pattern.compile("include\\h+([\\w.*/-]+)\\h*(?:#.*)?");
   private static final Pattern VARIABLE = Pattern.compile("\\$\\((\\w+)\\)");
   private static final Pattern ASSIGNMENT =
       Pattern.compile("(?m)^\\h*(?:export\\h+)?(?:RABBITMQ_)?(\\w+)=([\"']?)(.*?)\\2(?:\\h+#.*)?$");
@@ -67,7 +69,7 @@ final class RabbitMqFiles {
 
   private void readAll() {
     ASSIGNMENT
-        .matcher(textIfPresent(path("CONF_ENV_FILE", "rabbitmq-env.conf")))
+        .matcher(textIfPresent(fileOf("CONF_ENV_FILE", "rabbitmq-env.conf")))
         .results()
         .forEach(line -> environment.putIfAbsent(PREFIX + line.group(1), line.group(3)));
 
@@ -77,12 +79,15 @@ final class RabbitMqFiles {
     if (classic.toString().endsWith(".config") && Files.exists(classic)) {
       readTerms(classic);
     } else {
-      readLines(hasExtension ? main : Path.of(main + ".conf"), 0);
+      readLines(checkNamed("CONFIG_FILE", hasExtension ? main : Path.of(main + ".conf")), 0);
     }
     Path more = path("CONFIG_FILES", "conf.d");
-    matching(Files.isDirectory(more) ? more.resolve("*.conf") : more)
-        .forEach(file -> readLines(file, 0));
-    readTerms(path("ADVANCED_CONFIG_FILE", "advanced.config"));
+    List<Path> further = matching(Files.isDirectory(more) ? more.resolve("*.conf") : more);
+    if (further.isEmpty() && !Files.isDirectory(more)) {
+      checkNamed("CONFIG_FILES", more);
+    }
+    further.forEach(file -> readLines(file, 0));
+    readTerms(fileOf("ADVANCED_CONFIG_FILE", "advanced.config"));
     readPlugins();
     List.of("SERVER_ADDITIONAL_ERL_ARGS", "SERVER_START_ARGS").forEach(this::readArguments);
     readVariables();
@@ -98,6 +103,46 @@ final class RabbitMqFiles {
 
   private Path path(String variable, String usual) {
     return directory.resolve(variable(variable).isEmpty() ? usual : variable(variable));
+  }
+
+  private Path fileOf(String variable, String usual) {
+    return checkNamed(variable, path(variable, usual));
+  }
+
+  /**
+   * Reports a variable that leads to no file. RabbitMQ starts without it, and images set such
+   * variables in advance, so only a near miss ends the start.
+   *
+   * @param file the one that is read for the variable, and is returned
+   */
+  private Path checkNamed(String variable, Path file) {
+    if (variable(variable).isEmpty() || (Files.exists(file) && !Files.isDirectory(file))) {
+      return file;
+    }
+    Path named = path(variable, "");
+    Set<String> names = Set.copyOf(List.of(plainName(named), plainName(file)));
+    Optional<Path> meant =
+        matching(file.resolveSibling("*")).stream()
+            .filter(other -> names.contains(plainName(other)) && Files.isRegularFile(other))
+            .findFirst();
+    String problem = "%s: there is no file %s".formatted(sourceOf(variable), file);
+    if (meant.isEmpty()) {
+      to.warn(problem + ", so the node starts without its settings");
+    } else {
+      to.problem(
+          "%s, but %s: expected its exact name%s"
+              .formatted(
+                  problem,
+                  meant.get(),
+                  variable.equals("CONFIG_FILE")
+                      ? ", which has to end with .conf or .config"
+                      : ""));
+    }
+    return file;
+  }
+
+  private static String plainName(Path file) {
+    return PlainText.strip(String.valueOf(file.getFileName())).toLowerCase(Locale.ROOT);
   }
 
   /** Docker makes a directory of a mounted file that is missing, and RabbitMQ then ignores it. */
@@ -132,7 +177,7 @@ final class RabbitMqFiles {
   }
 
   private void readLines(Path file, int depth) {
-    List<String> lines = textIfPresent(file).lines().map(String::strip).toList();
+    List<String> lines = textIfPresent(file).lines().map(PlainText::strip).toList();
     for (int i = 0; i < lines.size(); i++) {
       String source = file + " line " + (i + 1);
       Matcher setting = SETTING.matcher(lines.get(i));
@@ -152,7 +197,11 @@ final class RabbitMqFiles {
         String unquoted = LITERAL.contains(key) ? value : value.replaceAll("^\"(.*)\"$", "$1");
         to.add(new Entry(key, interpolate(unquoted, source), source));
       } else if (include.matches() && depth < MAX_INCLUDE_DEPTH) {
-        matching(file.resolveSibling(include.group(1))).stream()
+        List<Path> found = matching(file.resolveSibling(include.group(1)));
+        if (found.isEmpty() && !include.group(1).contains("*")) {
+          to.warn(source + ": there is no file " + include.group(1) + " to include");
+        }
+        found.stream()
             .filter(included -> !included.equals(file))
             .forEach(included -> readLines(included, depth + 1));
       } else if (!lines.get(i).isEmpty() && !lines.get(i).startsWith("#")) {
@@ -224,10 +273,10 @@ final class RabbitMqFiles {
 
   private void readPlugins() {
     String listed = variable("ENABLED_PLUGINS");
-    Path file = path("ENABLED_PLUGINS_FILE", "enabled_plugins");
+    Path file = fileOf("ENABLED_PLUGINS_FILE", "enabled_plugins");
     String source = listed.isEmpty() ? file.toString() : sourceOf("ENABLED_PLUGINS");
     for (String name : listed.isEmpty() ? termsIn(file).values() : List.of(listed.split(","))) {
-      to.add(new Entry(PLUGIN + "." + name.strip(), "true", source));
+      to.add(new Entry(PLUGIN + "." + PlainText.strip(name), "true", source));
     }
   }
 

@@ -129,7 +129,11 @@ public final class Translation {
   }
 
   void warn(Entry entry, String text) {
-    warnings.add(entry.source() + ": " + entry.key() + " " + text);
+    warn(entry.source() + ": " + entry.key() + " " + text);
+  }
+
+  void warn(String text) {
+    warnings.add(text);
   }
 
   void refuse(Entry entry, String reason) {
