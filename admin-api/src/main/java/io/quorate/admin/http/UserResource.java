@@ -1,12 +1,12 @@
 package io.quorate.admin.http;
 
-import io.quorate.raftqueue.api.catalog.Slip;
 import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.definitions.UserItem;
 import io.quorate.admin.http.VhostResource.LimitsView;
 import io.quorate.admin.service.Accounts;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
+import io.quorate.raftqueue.api.catalog.Slip;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.rights.PasswordHash;
 import java.util.Base64;
