@@ -256,7 +256,7 @@ class TypedWordsTest {
         "@@a",
         "queue",
         "404",
-        " a "
+        "a b"
       })
   void aNameCanLookLikeAnythingElse(String name) {
     done("vhost", "add", "--", name);
