@@ -43,6 +43,9 @@ storage:
   size: 20Gi
   className: ""
 
+# How long a deleted pod may wait for its turn, or for a node that is down, before it stops anyway. The last minute is for the stop.
+terminationGracePeriodSeconds: 604860
+
 # The heap grows to a quarter of the memory, at least to 256 MiB.
 resources:
   requests:

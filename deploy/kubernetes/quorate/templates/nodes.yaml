@@ -28,7 +28,7 @@
 {{- end }}
 {{- end }}
 {{- end }}
-{{- $longestWait := 604800 }}
+{{- $longestWait := sub (int64 .Values.terminationGracePeriodSeconds) 60 }}
 {{- $nodes := list }}
 {{- $addresses := list }}
 {{- range $pod := until (int .Values.founders) }}
@@ -114,7 +114,7 @@ spec:
       {{- end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # A week for preStop, and a minute for stop.timeout. A pod that nobody needs stops at once.
+      # The last minute is for stop.timeout, and the rest for preStop. A pod that nobody needs stops at once.
       terminationGracePeriodSeconds: {{ add $longestWait 60 }}
       securityContext:
         runAsNonRoot: true
@@ -216,7 +216,8 @@ spec:
             timeoutSeconds: 5
           lifecycle:
             preStop:
-              # An update deletes a pod although one with a lower number is down, so the pod stays while a majority needs it.
+              # An update deletes a pod although one with a lower number is down, and pods can be deleted together.
+              # So the pod stays until it has the turn, and no majority needs it. The log of the node says why it waits.
               exec:
                 command:
                   - bash
@@ -231,7 +232,7 @@ spec:
                     sleep 5
                     {{- end }}
                     in_vain=0
-                    while [ "$in_vain" -lt 30 ] && [ "$SECONDS" -lt {{ $longestWait }} ] && [ ! -e /tmp/stop ] && check stop | grep -q 'replied with 503'; do
+                    while [ "$in_vain" -lt 30 ] && [ "$SECONDS" -lt {{ $longestWait }} ] && [ ! -e /tmp/stop ] && check 'stop?turn=true' | grep -q 'replied with 503'; do
                       # A wait protects nothing if the majority is lost already, or if the release is deleted with its services.
                       if check ready >/dev/null && getent hosts {{ $name }}-nodes >/dev/null; then in_vain=0; else let in_vain+=1; fi
                       sleep 1

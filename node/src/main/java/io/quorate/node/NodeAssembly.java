@@ -28,6 +28,7 @@ import io.quorate.node.lifecycle.LeadershipTransfer;
 import io.quorate.node.lifecycle.PortCheck;
 import io.quorate.node.lifecycle.StartException;
 import io.quorate.node.lifecycle.StartFailures;
+import io.quorate.node.lifecycle.StopPage;
 import io.quorate.node.metrics.DiskMetrics;
 import io.quorate.node.metrics.NodeMetrics;
 import io.quorate.node.metrics.QueueMetrics;
@@ -403,7 +404,7 @@ final class NodeAssembly implements AutoCloseable {
                     metricsAccess.health(
                         checks.guard(query -> health.clusterPage(UnaryOperator.identity())),
                         checks.guard(query -> health.clusterPage(NamelessProblems::of))),
-                "/health/stop", Route.open(checks.guard(query -> health.stopPage())),
+                "/health/stop", new StopPage(health, checks),
                 "/health/live", Route.open(query -> health.livePage()),
                 "/health/ready", Route.open(checks.guard(health::readyPage))));
     started("HTTP", http);

@@ -414,7 +414,7 @@ class CommandLineTest {
     assertRefused("user grant zoe / --plan", "user 'zoe' does not exist");
     assertThat(done("user", "add", "bob", "--plan"))
         .isEqualTo("user bob is created (only a plan)\n");
-    assertThat(done("user", "delete", "guest", "--plan"))
+    assertThat(done("user", "delete", "guest", "--force", "--plan"))
         .startsWith("this would delete user guest with permissions for ");
     assertThat(done("vhost", "delete", "shop", "--plan"))
         .isEqualTo("this would delete vhost shop with 0 queues\n");

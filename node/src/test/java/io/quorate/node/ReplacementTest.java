@@ -103,6 +103,7 @@ class ReplacementTest extends ThreeServers {
             operator
                 .succeed("cluster status")
                 .contains("Notice: 3 of 3 shards have fewer than the 3 replicas"));
+    await(() -> pages.send("GET", "health/stop", "").statusCode() == 409);
     assertThat(operator.fail("node drain 2 --wait 3s")).contains("node 2");
   }
 

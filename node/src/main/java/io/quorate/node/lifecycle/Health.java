@@ -5,7 +5,6 @@ import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.HealthCheck;
 import io.quorate.raftqueue.api.admin.NamelessProblems;
 import io.quorate.raftqueue.api.admin.Problem;
-import io.quorate.raftqueue.api.admin.Redundancy;
 import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.util.ArrayList;
@@ -30,7 +29,10 @@ public final class Health {
   }
 
   private record Member(
-      BooleanSupplier ready, Supplier<List<String>> unreadyReplicas, ClusterStatus status) {}
+      BooleanSupplier ready,
+      Supplier<List<String>> unreadyReplicas,
+      ClusterStatus status,
+      StopTurn stopTurn) {}
 
   /** With other problems a node still serves its clients, or no other node does it better. */
   private static final Set<Problem.Kind> UNFIT =
@@ -50,7 +52,7 @@ public final class Health {
    */
   public void memberStarted(
       BooleanSupplier ready, Supplier<List<String>> unreadyReplicas, ClusterStatus status) {
-    member = new Member(ready, unreadyReplicas, status);
+    member = new Member(ready, unreadyReplicas, status, StopTurn.start(status, System::nanoTime));
   }
 
   /** Clients can connect. */
@@ -60,6 +62,10 @@ public final class Health {
 
   public void stopping() {
     phase = Phase.STOPPING;
+    Member current = member;
+    if (current != null) {
+      current.stopTurn.stopping();
+    }
   }
 
   /**
@@ -130,25 +136,10 @@ public final class Health {
         : page(current.status.problems().stream().map(view).toList());
   }
 
-  /**
-   * Status 200 if this node may stop, or 503 with one line for each group that needs it now. A
-   * group with fewer than three voters does not count, because no wait lets it spare one.
-   */
-  public Page stopPage() {
+  /** Null until the node takes part in its Raft groups. */
+  @Nullable StopTurn stopTurn() {
     Member current = member;
-    List<String> needing =
-        current == null
-            ? List.of()
-            : Redundancy.of(current.status).needing(current.status.nodeId()).stream()
-                .filter(group -> group.voters().size() > 2)
-                .map(
-                    group ->
-                        ClusterStatus.Group.name(group.group())
-                            + " has no majority without this node")
-                .toList();
-    return needing.isEmpty()
-        ? Page.text(200, "may stop")
-        : Page.text(503, "needed\n" + String.join("\n", needing));
+    return current == null ? null : current.stopTurn;
   }
 
   static Page page(List<Problem> problems) {

@@ -265,9 +265,9 @@ class KubernetesIT {
     assertThat(hook.run(render(REQUIRED))).hasSize(1 + 100);
   }
 
-  /** The image of release 0.3.0 lacks the page. */
+  /** The image of release 0.3.0 lacks the page, and 409 says that no wait helps. */
   @ParameterizedTest
-  @ValueSource(ints = {200, 404})
+  @ValueSource(ints = {200, 404, 409})
   void aPodThatIsNotNeededStopsAtOnce(int status, @TempDir Path directory) throws IOException {
     StopHook hook = new StopHook(directory);
     hook.stopStatus = call -> status;
@@ -311,6 +311,15 @@ class KubernetesIT {
     assertThat(pod.get(period).getAsLong()).isGreaterThan(Duration.ofDays(7).toSeconds());
     assertThat(container(manifests).getAsJsonObject("livenessProbe").get(period).getAsLong())
         .isEqualTo(60);
+  }
+
+  @Test
+  void theGracePeriodBoundsTheWaitForTheTurn() {
+    Map<String, JsonObject> manifests = render(REQUIRED + ",terminationGracePeriodSeconds=3600");
+    JsonObject pod = podTemplate(manifests).getAsJsonObject().getAsJsonObject("spec");
+    assertThat(pod.get("terminationGracePeriodSeconds").getAsLong()).isEqualTo(3600);
+    assertThat(container(manifests).get("lifecycle").toString())
+        .contains("-lt 3540 ]", "stop?turn=true");
   }
 
   /** Runs the script of preStop against given health pages. Its pauses take no time. */
