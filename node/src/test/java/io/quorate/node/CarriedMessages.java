@@ -123,7 +123,8 @@ record CarriedMessages(Carrier carrier, Login guest, Channel channel, String fro
     awaitCount(from, 2);
 
     carry("guest");
-    guest.command(List.of("message", "retry", to, "--all"));
+    assertThatThrownBy(() -> guest.command(List.of("message", "retry", to, "--all")))
+        .hasMessageContaining("skipped 1 message");
     assertHas(origin, "dead");
     assertHas(to, "forged");
   }

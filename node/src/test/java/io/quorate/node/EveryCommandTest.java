@@ -3,6 +3,10 @@ package io.quorate.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonObject;
+import com.google.gson.Strictness;
 import io.quorate.admin.cli.Quorate;
 import io.quorate.admin.cli.text.Terminal;
 import io.quorate.node.config.NodeSettings;
@@ -62,6 +66,9 @@ class EveryCommandTest {
           "migrate finish",
           "migrate abort");
 
+  /** These commands print a file in a format of its own. */
+  private static final Set<String> WITHOUT_JSON = Set.of("cluster key", "completion");
+
   /** Each character has a meaning for a parser of options, a URL, a format or a shell. */
   private static final String ODD = "-h @a/b+c%2F%s=\"ä ";
 
@@ -69,7 +76,10 @@ class EveryCommandTest {
 
   private static TestNodes nodes;
 
-  private record Result(int code, String output) {}
+  /**
+   * @param output the standard output and the standard error
+   */
+  private record Result(int code, String output, String standardOutput) {}
 
   /** The start of all names, and the virtual host in which they are. */
   private record Scene(String prefix, String vhost) {
@@ -99,8 +109,9 @@ class EveryCommandTest {
     assertThat(alone.code())
         .as("%s: %s", name(command), alone.output())
         .isEqualTo(expectedCode(command));
+    assertJsonOrRefusal(command);
     for (OptionSpec option : command.options()) {
-      if (!option.inherited() || option.longestName().matches("--output|--help")) {
+      if (!option.inherited() || option.longestName().equals("--help")) {
         runAccepted(command, Scene.PLAIN, List.of(option));
       }
     }
@@ -108,6 +119,48 @@ class EveryCommandTest {
     if (command.name().matches("list|show|status|peek|offsets|top")) {
       assertThat(runAccepted(command, Scene.PLAIN, List.of(watch)).code()).isEqualTo(OK);
     }
+  }
+
+  private static void assertJsonOrRefusal(CommandSpec command) throws Exception {
+    List<OptionSpec> json = List.of(command.findOption("--output"));
+    if (WITHOUT_JSON.contains(name(command))) {
+      Result result = run(wordsOf(command, Scene.PLAIN, completions(command, json).get(0)));
+      assertThat(result.code()).isEqualTo(USAGE);
+      assertThat(result.output()).contains("--output json cannot be used");
+      return;
+    }
+    Result result = runAccepted(command, Scene.PLAIN, json);
+    if (result.code() == OK || !result.standardOutput().isEmpty()) {
+      Gson strict = new GsonBuilder().setStrictness(Strictness.STRICT).create();
+      assertThat(strict.fromJson(result.standardOutput(), JsonObject.class)).isNotNull();
+    }
+  }
+
+  @TestFactory
+  Stream<DynamicTest> eachPathRefusesAUrl() {
+    return commands()
+        .flatMap(
+            command ->
+                command.args().stream()
+                    .filter(one -> one.paramLabel().matches("FILE|DIR"))
+                    .filter(one -> !one.inherited() || name(command).equals("queue list"))
+                    .map(
+                        path ->
+                            dynamicTest(
+                                name(command) + " " + path,
+                                () -> assertUrlIsRefused(command, path))));
+  }
+
+  private static void assertUrlIsRefused(CommandSpec command, ArgSpec path) {
+    String url = "s3://ann:hunter2@127.0.0.1:9/monday";
+    List<String> words = new ArrayList<>(List.of(name(command).split(" ")));
+    words.add(path instanceof OptionSpec option ? option.longestName() + "=" + url : url);
+
+    Result result = run(words);
+
+    assertThat(result.code()).as(result.output()).isEqualTo(USAGE);
+    assertThat(result.output()).contains("a URL (s3://)").doesNotContain("hunter2");
+    assertThat(Path.of("s3:")).doesNotExist();
   }
 
   /** These options choose the node and the login, which all commands do by the same code. */
@@ -469,6 +522,7 @@ class EveryCommandTest {
       all.add(0, "--timeout=1m");
     }
     StringWriter output = new StringWriter();
+    StringWriter errors = new StringWriter();
     PrintWriter out =
         new PrintWriter(output) {
           @Override
@@ -483,12 +537,13 @@ class EveryCommandTest {
         Quorate.run(
             all.toArray(String[]::new),
             out,
-            new PrintWriter(output),
+            new PrintWriter(errors),
             Map.of(Quorate.ENVIRONMENT_VARIABLE, endpoint(), "QUORATE_PASSWORD", "guest"),
             new PasswordTyper());
     Thread.interrupted();
-    assertThat(output.toString()).as("%s", words).doesNotContainPattern(DEFECT);
-    return new Result(code, output.toString());
+    String both = output.toString() + errors;
+    assertThat(both).as("%s", words).doesNotContainPattern(DEFECT);
+    return new Result(code, both, output.toString());
   }
 
   /** Answers the questions for passwords. Commands ask no others, as in a script. */

@@ -225,7 +225,7 @@ class QueueRepairTest {
     channel.queueDelete("gone");
     publish("dead", Map.of("x-death", List.of(Map.of("queue", "other"))), List.of("forged"));
 
-    assertThat(quorate.succeed("message retry dead --all"))
+    assertThat(quorate.fail("message retry dead --all"))
         .contains(
             "retried 1 message of queue dead: 1 to work",
             "skipped 2: it has never been a dead letter",

@@ -21,13 +21,17 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Calls that take longer than {@code admin.request-timeout}. */
 @Tag("commands")
@@ -110,6 +114,60 @@ class LongCallsTest {
         password.toString());
 
     assertThat(err.toString()).contains("the late answer");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "finish, FINISHING, FINISHED, 0",
+    "finish, FINISHING, ABORTED, 1",
+    "finish --wait=1ms, FINISHING, FINISHING, 1",
+    "finish --no-wait, FINISHING, FINISHING, 0",
+    "abort, ABORTING, ABORTED, 0",
+    "abort --wait=1ms, ABORTING, ABORTING, 1"
+  })
+  void theEndOfAMigrationSucceedsOnlyWhenItIsReached(
+      String command, Migrations.Phase first, Migrations.Phase last, int expected)
+      throws Exception {
+    AtomicInteger reads = new AtomicInteger();
+    Migrations migrations =
+        proxy(
+            Migrations.class,
+            (self, method, arguments) ->
+                switch (method.getName()) {
+                  case "state" ->
+                      new Migrations.State(
+                          "rabbit",
+                          reads.incrementAndGet() < 5 ? first : last,
+                          1,
+                          List.of(),
+                          List.of(),
+                          List.of());
+                  case "report" -> new Migrations.Report(null, List.of(), List.of());
+                  default -> CompletableFuture.completedFuture(null);
+                });
+    Bridges bridges =
+        proxy(
+            Bridges.class,
+            (self, method, arguments) ->
+                method.getName().equals("migrations") ? migrations : List.of());
+    StringWriter err = new StringWriter();
+
+    int code = run(cluster.broker, bridges, err, ("migrate " + command).split(" "));
+
+    assertThat(out.toString()).as("%s", err).contains("is " + last.label());
+    assertThat(code).as("%s", err).isEqualTo(expected);
+  }
+
+  @Test
+  void outputThatCannotBeWrittenFailsTheCommand() throws Exception {
+    PrintWriter closed = new PrintWriter(Files.newBufferedWriter(directory.resolve("cluster.pem")));
+    closed.close();
+    StringWriter err = new StringWriter();
+
+    int code = Quorate.run(new String[] {"cluster", "key"}, closed, new PrintWriter(err), Map.of());
+
+    assertThat(code).isEqualTo(1);
+    assertThat(err.toString()).contains("the output could not be written");
   }
 
   private int run(Broker broker, Bridges bridges, StringWriter err, String... args)

@@ -50,6 +50,7 @@ final class CompletionCommand extends Subcommand {
 
   @Override
   public void run() {
+    refuseJson("a script");
     CommandLine root = spec.root().commandLine();
     PrintWriter out = spec.commandLine().getOut();
     if (shell != Shell.fish) {

@@ -1,5 +1,6 @@
 package io.quorate.admin.cli;
 
+import io.quorate.admin.cli.client.LocalPaths;
 import io.quorate.admin.cli.command.Pair;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,7 +27,7 @@ final class Dashes {
   /** Prepares a parser that has all its commands, and returns the arguments for it. */
   static String[] prepare(CommandLine line, List<String> args) {
     line.registerConverter(String.class, Dashes::unmark)
-        .registerConverter(Path.class, word -> Path.of(unmark(word)))
+        .registerConverter(Path.class, word -> LocalPaths.of(unmark(word)))
         .registerConverter(Pair.class, word -> Pair.parse(unmark(word)))
         // As a cluster of options, the name -high would print the help and exit with 0.
         .setPosixClusteredShortOptionsAllowed(args.contains("-hV") || args.contains("-Vh"));

@@ -195,6 +195,10 @@ public final class Quorate extends RootCommand implements Runnable {
         .setExecutionExceptionHandler(Quorate::failed);
     int code = line.execute(Dashes.prepare(line, List.of(args)));
     line.getOut().flush();
+    if (out.checkError()) {
+      err.println("quorate: the output could not be written; that undoes no change");
+      code = code == ExitCodes.OK ? ExitCodes.FAILED : code;
+    }
     err.flush();
     return code;
   }

@@ -178,7 +178,7 @@ class MigrationIT {
         assertThat(fresh.messageCount("rest")).isEqualTo(1);
       }
       succeed("abort", "--force");
-      awaitPhase("aborted");
+      assertThat(status().get("phase").getAsString()).isEqualTo("aborted");
       GetResponse back = old.basicGet("rest", true);
       assertThat(back.getEnvelope().getRoutingKey()).isEqualTo("rest.1");
       assertThat(back.getProps().getMessageId()).isEqualTo("m");

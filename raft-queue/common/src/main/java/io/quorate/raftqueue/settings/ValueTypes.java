@@ -18,6 +18,8 @@ public final class ValueTypes {
 
   private static final Pattern AMOUNT = Pattern.compile("([0-9]{1,18})\\s*([A-Za-z]*)");
 
+  private static final Pattern URL = Pattern.compile("[A-Za-z][A-Za-z0-9+.-]+://");
+
   private ValueTypes() {}
 
   /** A type made of a description and a parser. */
@@ -135,11 +137,27 @@ public final class ValueTypes {
             if (text.isEmpty()) {
               throw new IllegalArgumentException("empty; expected " + what);
             }
-            return Path.of(text);
+            return Path.of(requireNoUrl(text));
           } catch (InvalidPathException e) {
             throw new IllegalArgumentException("not " + what + ": " + e.getReason(), e);
           }
         });
+  }
+
+  /** The text of a path, or an empty text. */
+  public static ValueType<String> optionalPath() {
+    ValueType<String> line = text("a path, or nothing", ".*");
+    return new Described<>(line.description(), text -> requireNoUrl(line.parse(text)));
+  }
+
+  /** As a path, s3://bucket would name a local directory "s3:". The rest may have a password. */
+  private static String requireNoUrl(String text) {
+    Matcher url = URL.matcher(text);
+    if (url.lookingAt()) {
+      throw new IllegalArgumentException(
+          "a URL (" + url.group() + "); expected a path on this machine");
+    }
+    return text;
   }
 
   /** A list with commas between its elements; empty for an empty text. */

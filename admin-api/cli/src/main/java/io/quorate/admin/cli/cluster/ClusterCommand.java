@@ -342,6 +342,7 @@ public final class ClusterCommand extends CommandGroup {
         "Example: quorate cluster key > cluster.pem"
       })
   void key() {
+    refuseJson("a PEM file");
     PrintWriter out = spec.commandLine().getOut();
     out.print(ClusterKey.create());
     out.flush();

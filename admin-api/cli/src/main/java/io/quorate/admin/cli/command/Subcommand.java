@@ -16,6 +16,13 @@ public abstract class Subcommand implements Runnable {
   @SuppressWarnings("NullAway.Init")
   public CommandSpec spec;
 
+  /** For a command whose output is a file in a format of its own. */
+  protected final void refuseJson(String format) {
+    if (root.isJson()) {
+      throw invalid("--output json cannot be used: this command prints " + format);
+    }
+  }
+
   /** The command line is invalid. */
   public final ParameterException invalid(String text) {
     return new ParameterException(spec.commandLine(), text);

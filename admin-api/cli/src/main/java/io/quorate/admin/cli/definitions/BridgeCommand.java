@@ -4,6 +4,7 @@ import com.google.gson.Gson;
 import com.google.gson.JsonParseException;
 import com.google.protobuf.Value;
 import io.quorate.admin.Structs;
+import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.client.AdminException;
 import io.quorate.admin.cli.command.CommandGroup;
 import io.quorate.admin.cli.command.Deletion;
@@ -115,24 +116,30 @@ public final class BridgeCommand extends CommandGroup {
               names = "--file",
               paramLabel = "FILE",
               description = "The whole value as JSON; -: from the standard input.")
-          @Nullable String file,
+          @Nullable Path file,
       @Option(names = "--plan", description = Words.PLAN) boolean plan) {
     Value value;
     if (settings != null && file == null) {
       value = parse(settings);
     } else if (settings == null && file != null) {
-      value = json(read(file), file);
+      value = json(read(file), file.toString());
     } else {
       throw invalid("expected settings, or --file");
     }
-    SetParameterResponse reply =
-        root.call(
-            BridgeServiceGrpc.getSetParameterMethod(),
-            SetParameterRequest.newBuilder()
-                .setParameter(target.key())
-                .setValue(value)
-                .setPlan(plan)
-                .build());
+    SetParameterRequest.Builder request =
+        SetParameterRequest.newBuilder().setParameter(target.key()).setValue(value);
+    SetParameterResponse reply;
+    try (AdminClient client = root.connect()) {
+      // A call that is repeated at another node finds what its first attempt has created.
+      var method = BridgeServiceGrpc.getSetParameterMethod();
+      SetParameterResponse before = client.call(method, request.setPlan(true).build());
+      reply =
+          plan
+              ? before
+              : client.call(method, request.setPlan(false).build()).toBuilder()
+                  .setCreated(before.getCreated())
+                  .build();
+    }
     String outcome = reply.getCreated() ? " is created" : " is replaced";
     root.printLine(reply, target.title() + outcome + Words.onlyPlanned(plan));
     if (!plan && value.getStructValue().containsFields("src-exchange")) {
@@ -190,11 +197,11 @@ public final class BridgeCommand extends CommandGroup {
     }
   }
 
-  private static String read(String file) {
+  private static String read(Path file) {
     try {
-      return file.equals("-")
+      return file.toString().equals("-")
           ? TextFile.decode(System.in.readAllBytes(), StandardCharsets.UTF_8)
-          : TextFile.read(Path.of(file));
+          : TextFile.read(file);
     } catch (IOException e) {
       throw AdminException.failed("cannot read the settings: " + e.getMessage());
     }

@@ -5,6 +5,7 @@ import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.client.AdminException;
 import io.quorate.admin.cli.command.CommandGroup;
 import io.quorate.admin.cli.command.Passwords;
+import io.quorate.admin.cli.command.Waiting;
 import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.cli.text.Words;
 import io.quorate.admin.v1.EndMigrationRequest;
@@ -20,6 +21,7 @@ import io.quorate.raftqueue.system.PlainText;
 import io.quorate.raftqueue.system.TextFile;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -41,8 +43,7 @@ public final class MigrateCommand extends CommandGroup {
   /** An import can take longer than other calls. The node ends the call before this. */
   private static final long START_MS = LongCalls.LIMIT_MS + 5 * 60_000;
 
-  /** How long {@code finish} waits for the end. The migration goes on without the command. */
-  private static final int FINISH_SECONDS = 45;
+  private static final long POLL_MS = 500;
 
   /** From this age on, the status says how old its figures are. */
   private static final int OLD_SECONDS = 15;
@@ -60,6 +61,8 @@ public final class MigrateCommand extends CommandGroup {
         description =
             "End at once, and leave the messages where they are: for a broker that is lost.")
     private boolean now;
+
+    @Mixin private Waiting waiting = new Waiting();
   }
 
   @Command(
@@ -195,8 +198,8 @@ public final class MigrateCommand extends CommandGroup {
       description = {
         "Pull the rest of the messages from RabbitMQ, and end the migration.",
         "",
-        "Refused while RabbitMQ has clients. Waits up to 45 s, and shows the account of each queue."
-            + " Stop RabbitMQ when the status says 'finished'."
+        "Refused while RabbitMQ has clients. Waits until the end, and shows the account of each"
+            + " queue. Then you can stop RabbitMQ."
       })
   void finish(@Mixin Ending options) {
     end(false, options);
@@ -214,6 +217,7 @@ public final class MigrateCommand extends CommandGroup {
   }
 
   private void end(boolean isAbort, Ending options) {
+    boolean waits = options.waiting.isWanted();
     Migration reply =
         root.call(
             MigrationServiceGrpc.getEndMigrationMethod(),
@@ -222,7 +226,7 @@ public final class MigrateCommand extends CommandGroup {
                 .setForce(options.force)
                 .setNow(options.now)
                 .build());
-    Migration last = awaitFinish(reply);
+    Migration last = waits ? awaitEnd(reply, options.waiting.limit()) : reply;
     root.print(
         last,
         out -> {
@@ -232,18 +236,34 @@ public final class MigrateCommand extends CommandGroup {
           DefinitionsCommand.print("Problems:", last.getProblemsList(), out);
           printAccount(last, out);
         });
+    String goal = isAbort ? "aborted" : "finished";
+    if (waits && !last.getPhase().equals(goal)) {
+      throw AdminException.failed(
+          "keep %s running: expected a migration that is %s, got one that is %s"
+              .formatted(isAbort ? "Quorate" : "RabbitMQ", goal, last.getPhase()));
+    }
   }
 
-  private Migration awaitFinish(Migration begun) {
+  /** Returns the latest state. It names each new problem, since some of them need a person. */
+  private Migration awaitEnd(Migration begun, @Nullable Duration limit) {
     Migration last = begun;
-    long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(FINISH_SECONDS);
+    List<String> named = List.of();
+    long beginNanos = System.nanoTime();
     try {
-      while (last.getPhase().equals("finishing") && System.nanoTime() - endNanos < 0) {
-        Thread.sleep(500);
+      while (!isOver(last) && (limit == null || System.nanoTime() - beginNanos < limit.toNanos())) {
+        for (String problem : last.getProblemsList()) {
+          if (!named.contains(problem)) {
+            root.printNote("waiting: " + problem);
+          }
+        }
+        named = last.getProblemsList();
+        Thread.sleep(POLL_MS);
         last = read();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    } catch (AdminException e) {
+      throw e.withHint("the migration goes on: repeat the command to wait for its end");
     }
     return last;
   }

@@ -72,7 +72,7 @@ public final class MessageCommand extends CommandGroup {
         names = "--file",
         paramLabel = "FILE",
         description = "The body is the content of this file; -: of the standard input.")
-    private @Nullable String file;
+    private @Nullable Path file;
 
     @Option(
         names = "--exchange",
@@ -111,7 +111,7 @@ public final class MessageCommand extends CommandGroup {
     private @Nullable String text;
 
     @Option(names = "--steps-file", paramLabel = "FILE", description = "A file with the steps.")
-    private @Nullable String file;
+    private @Nullable Path file;
 
     @Option(names = "--policy", paramLabel = "NAME", description = "A policy with the steps.")
     private @Nullable String policy;
@@ -181,7 +181,7 @@ public final class MessageCommand extends CommandGroup {
         + (more > 0 ? " and %d more".formatted(more) : "");
   }
 
-  private ByteString read(@Nullable String text, @Nullable String file) {
+  private ByteString read(@Nullable String text, @Nullable Path file) {
     if ((text == null) == (file == null)) {
       throw invalid("expected a body, or --file");
     }
@@ -189,9 +189,9 @@ public final class MessageCommand extends CommandGroup {
       return ByteString.copyFromUtf8(String.valueOf(text));
     }
     try {
-      return file.equals("-")
+      return file.toString().equals("-")
           ? ByteString.readFrom(System.in)
-          : ByteString.copyFrom(Files.readAllBytes(Path.of(file)));
+          : ByteString.copyFrom(Files.readAllBytes(file));
     } catch (IOException e) {
       throw AdminException.failed("cannot read the body: " + e);
     }

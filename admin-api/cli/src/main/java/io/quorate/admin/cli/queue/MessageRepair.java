@@ -59,6 +59,8 @@ final class MessageRepair {
   void run(CommandGroup command, RepairAction action, String queue, String target) {
     if (positions.isEmpty() != isForAll) {
       throw command.invalid("expected either --position or --all");
+    } else if (!isForAll && (from != 0 || last != 0)) {
+      throw command.invalid("--from and --last: expected --all too");
     }
     RepairMessagesRequest.Builder request =
         RepairMessagesRequest.newBuilder()
@@ -156,9 +158,23 @@ final class MessageRepair {
     long skipped = result.getSkippedTotal();
     if (!isForAll && skipped > 0) {
       throw AdminException.failed("skipped %d of the chosen messages".formatted(skipped));
+    } else if (hasLeftDeadLetters(request, result)) {
+      throw AdminException.failed("skipped " + count(skipped, "message"));
     } else if (skipped > result.getSkippedCount()) {
       root.printNote("skipped " + count(skipped, "message") + " in all");
     }
+  }
+
+  /**
+   * The other reasons to skip say that a message has stopped waiting, so --all does not mean it.
+   * The reasons beyond the list are unknown.
+   */
+  private static boolean hasLeftDeadLetters(
+      RepairMessagesRequest.Builder request, RepairMessagesResponse result) {
+    return request.getAction() == RepairAction.REPAIR_ACTION_RETRY
+        && (result.getSkippedTotal() > result.getSkippedCount()
+            || result.getSkippedList().stream()
+                .anyMatch(one -> one.getReason().equals("no_target")));
   }
 
   private static String effect(
