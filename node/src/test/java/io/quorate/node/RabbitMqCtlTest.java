@@ -1,7 +1,12 @@
 package io.quorate.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonElement;
+import com.google.gson.Strictness;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.DefaultConsumer;
@@ -15,10 +20,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -112,7 +120,7 @@ class RabbitMqCtlTest {
         "list_connections ssl_cipher ssl_hash ssl_key_exchange ssl_protocol",
         "list_vhosts cluster_state metadata",
         "list_consumers -p missing",
-        "list_users --formatter erlang",
+        "list_users --formatter pretty_table",
         "list_users --formatter JSON",
         "list_users --printer stdio",
         "status --formatter json --unit mb",
@@ -121,6 +129,54 @@ class RabbitMqCtlTest {
       })
   void whatRabbitMqAndRelease020AcceptSucceeds(String command) {
     assertThat(run(command)).as("%s", errors).noneMatch(line -> line.startsWith("exit "));
+  }
+
+  @TestFactory
+  Stream<DynamicTest> eachCommandHonoursOrRefusesTheCommonOptions() {
+    List<String> usages = run("help").stream().skip(1).map(String::strip).toList();
+    assertThat(usages).hasSizeGreaterThan(50);
+    return usages.stream().map(usage -> dynamicTest(usage, () -> assertOptions(usage)));
+  }
+
+  private void assertOptions(String usage) {
+    String command = usage.replaceAll(" \\[[^]]*]", "").replace("JSON", "{}").replace("COUNT", "1");
+    assertThat(run(command + " --unknown")).containsExactly("exit 64");
+    assertThat(run(command + " --formatter erlang")).containsExactly("exit 64");
+    List<String> elsewhere = run(command + " --vhost missing");
+    if (usage.contains("[--vhost]")) {
+      assertThat(errors.toString()).contains("does not exist");
+    } else {
+      assertThat(elsewhere).containsExactly("exit 64");
+    }
+    if (usage.startsWith("list_")) {
+      List<String> csv = run(command + " --formatter csv");
+      assertThat(csv).allMatch(line -> line.startsWith("\"") || line.startsWith("exit "));
+    } else {
+      assertThat(run(command + " --formatter csv")).containsExactly("exit 64");
+    }
+    String json = String.join("\n", run(command + " --formatter json"));
+    if (!json.isEmpty() && !json.startsWith("exit ")) {
+      Gson strict = new GsonBuilder().setStrictness(Strictness.STRICT).create();
+      assertThat(strict.fromJson(json, JsonElement.class).isJsonPrimitive()).isFalse();
+    }
+    // The other tests expect a node without what these commands have made.
+    for (String undo :
+        List.of(
+            "delete_user NAME",
+            "delete_vhost NAME",
+            "trace_off",
+            "clear_global_parameter NAME",
+            "clear_policy NAME",
+            "clear_operator_policy NAME",
+            "clear_global_parameter cluster_name")) {
+      run(undo);
+    }
+  }
+
+  @Test
+  void aPrettyTableHasAlignedColumns() {
+    assertThat(run("-q list_exchanges type name --formatter pretty_table"))
+        .anyMatch(line -> line.matches("│ type {4,}│ name {7,}│"));
   }
 
   @Test

@@ -1,16 +1,21 @@
 package io.quorate.chaos.operate;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import com.google.gson.Strictness;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterExtension.OnSharedCluster;
 import io.quorate.chaos.cluster.Command;
 import io.quorate.chaos.cluster.Machine;
 import io.quorate.chaos.cluster.Requirements;
+import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -18,6 +23,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -121,23 +128,22 @@ class RabbitMqToolsIT {
   rabbitmq-plugins enable rabbitmq_mqtt || echo 'no list'
   export QUORATE_RABBITMQ_DIR=$PWD
   rabbitmq-plugins enable --online rabbitmq_mqtt rabbitmq_stomp
-  rabbitmq-plugins enable --offline --all
+  rabbitmq-plugins enable --offline --all || echo "not all: $?"
+  rabbitmq-plugins disable rabbitmq_stomp rabbitmq_management || echo "stays on: $?"
+  rabbitmq-diagnostics ping -n rabbit@another-host || echo "another node: $?"
+  rabbitmqctl set_disk_free_limit 1GB || echo "no effect: $?"
+  rabbitmqctl list_users >/dev/full || echo "full disk: $?"
+  rabbitmqctl cluster_status >/dev/full || echo "no output: $?"
+  rabbitmq-diagnostics check_alarms
+  rabbitmq-upgrade drain
+  leads=$(rabbitmqctl cluster_status | grep 'up, draining' | awk '{ print $NF }')
+  echo "leads: $leads."
+  rabbitmq-upgrade revive
   rabbitmq-plugins disable rabbitmq_mqtt
   echo "plugins: $(rabbitmq-plugins -q list -E -m)."
   QUORATE_DATA_DIR=$PWD rabbitmqctl ping || echo "no node: $?"
   """;
-    String path = cluster.distribution().resolve("bin") + ":" + System.getenv("PATH");
-    Command.Result result =
-        Command.of(
-                "env",
-                "PATH=" + path,
-                "QUORATE_DATA_DIR=" + cluster.data(2).toAbsolutePath(),
-                "sh",
-                "-ec",
-                script)
-            .withDirectory(directory)
-            .runSuccessfully();
-    assertThat(result.out())
+    assertThat(runScript(cluster, script))
         .contains(
             "refused with 64",
             "\"node\":\"quorate-2@",
@@ -146,7 +152,66 @@ class RabbitMqToolsIT {
             "Imported.",
             "no list",
             "plugins: rabbitmq_stomp.",
+            "not all: 64",
+            "stays on: 69",
+            "another node: 64",
+            "no effect: 64",
+            "full disk: 74",
+            "no output: 1",
+            "No node has an alarm",
+            "leads: -.",
             "no node: 69");
+  }
+
+  /** The commands come from the table in the script. */
+  @Test
+  void eachCommandOfTheScriptHonoursOrRefusesItsOptions(Cluster cluster) throws IOException {
+    String source = Files.readString(cluster.distribution().resolve("bin/rabbitmqctl"));
+    List<MatchResult> usages =
+        Pattern.compile("\\[(\\w+)]='([^']*)'").matcher(source).results().toList();
+    assertThat(usages).hasSizeGreaterThan(20);
+    for (MatchResult usage : usages) {
+      String words =
+          usage
+              .group(2)
+              .replaceAll("\\[[^]]*]", "")
+              .replace("PORT", "amqp")
+              .replace("PROTOCOL", "amqp")
+              .replace("COUNT", "1")
+              .replace("PLUGIN...", "rabbitmq_shovel");
+      String command = "rabbitmqctl " + usage.group(1) + " " + words;
+      for (String refused :
+          List.of("--unknown", "--formatter csv", "--pid 1 --unit mb", "one two --timeout soon")) {
+        assertThat(runScript(cluster, command + " " + refused + " || echo $?"))
+            .as("%s %s", command, refused)
+            .isIn("64\n", "2\n");
+      }
+      if (!usage.group(1).matches("stop|shutdown")) {
+        String json =
+            runScript(
+                cluster, "echo '{\"vhosts\": []}' | " + command + " --formatter json || true");
+        Gson strict = new GsonBuilder().setStrictness(Strictness.STRICT).create();
+        assertThatCode(() -> strict.fromJson(json, JsonObject.class))
+            .as("%s: %s", command, json)
+            .doesNotThrowAnyException();
+      }
+    }
+    assertThat(runScript(cluster, "rabbitmq-diagnostics listeners --formatter json"))
+        .contains("{\"protocol\":\"amqp\",");
+  }
+
+  private String runScript(Cluster cluster, String script) {
+    String path = cluster.distribution().resolve("bin") + ":" + System.getenv("PATH");
+    return Command.of(
+            "env",
+            "PATH=" + path,
+            "QUORATE_DATA_DIR=" + cluster.data(2).toAbsolutePath(),
+            "sh",
+            "-ec",
+            script)
+        .withDirectory(directory)
+        .runSuccessfully()
+        .out();
   }
 
   // ---- Ansible

@@ -7,6 +7,7 @@ final class CommandFailure extends RuntimeException {
   static final int NO_USER = 67;
   static final int UNAVAILABLE = 69;
   static final int REFUSED = 70;
+  static final int OUTPUT = 74;
   static final int TIMEOUT = 75;
 
   private static final long serialVersionUID = 1L;

@@ -22,10 +22,12 @@ final class LimitCommands {
     all.put(
         "list_user_limits [--user] [--global]",
         call -> list(call, "user", LimitCommands::listOfUser));
-    all.put("set_vhost_limits JSON", call -> setOfVhost(call, "Setting", limits(call, 1)));
-    all.put("clear_vhost_limits", call -> setOfVhost(call, "Clearing", new JsonObject()));
     all.put(
-        "list_vhost_limits [--global]", call -> list(call, "vhost", LimitCommands::listOfVhost));
+        "set_vhost_limits JSON [--vhost]", call -> setOfVhost(call, "Setting", limits(call, 1)));
+    all.put("clear_vhost_limits [--vhost]", call -> setOfVhost(call, "Clearing", new JsonObject()));
+    all.put(
+        "list_vhost_limits [--global] [--vhost]",
+        call -> list(call, "vhost", LimitCommands::listOfVhost));
   }
 
   private static JsonObject limits(Invocation call, int argument) {
@@ -88,8 +90,11 @@ final class LimitCommands {
 
   private static void list(Invocation call, String kind, Consumer<Invocation> listOne) {
     if (!call.line().has("--global")) {
+      call.line().refuseFormattersOfTables();
       listOne.accept(call);
       return;
+    } else if (call.line().has("--" + kind)) {
+      throw CommandFailure.usage("expected either --global or --" + kind);
     }
     call.printer().announce("Listing limits for all " + kind + "s");
     List<JsonObject> rows = call.api().list(kind + "-limits");

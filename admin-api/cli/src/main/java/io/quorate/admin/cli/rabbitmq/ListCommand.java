@@ -95,7 +95,11 @@ record ListCommand(String kind, boolean isOfVhost, String usual, String others) 
 
   private String usage() {
     String options = kind.equals("queues") ? " [--online] [--offline] [--local]" : "";
-    return "list_" + kind.replace('-', '_') + " [COLUMN...]" + options;
+    return "list_"
+        + kind.replace('-', '_')
+        + " [COLUMN...]"
+        + (isOfVhost ? " [--vhost]" : "")
+        + options;
   }
 
   private static boolean isDown(JsonObject row) {

@@ -7,6 +7,7 @@ import com.google.gson.JsonObject;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -20,6 +21,11 @@ final class NodeCommands {
   static void addTo(Map<String, Consumer<Invocation>> all) {
     all.put("status [--unit]", NodeCommands::status);
     all.put("enable_feature_flag NAME [--opt-in] [--experimental]", NodeCommands::enable);
+    all.put("check_alarms", call -> check(call, "alarms", "No node has an alarm"));
+    all.put(
+        "check_if_node_is_quorum_critical",
+        call ->
+            check(call, "node-is-quorum-critical", "All queues have a majority without this node"));
     all.put("drain", NodeCommands::drain);
     all.put("revive", call -> changeState(call, "draining", "active"));
     all.put("await_online_nodes COUNT", NodeCommands::awaitNodes);
@@ -60,6 +66,11 @@ final class NodeCommands {
     call.printer().println(status);
   }
 
+  private static void check(Invocation call, String name, String success) {
+    call.api().get("health/checks/" + name);
+    call.printer().println(call.printer().isJson() ? "{\"result\":\"ok\"}" : success);
+  }
+
   private static void enable(Invocation call) {
     call.announce("Enabling feature flag", call.argument(1));
     call.api().put(path("feature-flags", call.argument(1), "enable"), Map.of());
@@ -67,9 +78,16 @@ final class NodeCommands {
 
   private static void drain(Invocation call) {
     changeState(call, "active", "draining");
+    JsonElement id = self(call).get("id");
+    await(call, () -> !leadsAGroup(call, id), "the node is draining, but still leads queues");
     call.printer()
         .warn(
-            "the node gives up its leaders and leaves new jobs to other nodes, but keeps its clients until it stops");
+            "the node has given up its leaders and leaves new jobs to other nodes, but keeps its clients until it stops");
+  }
+
+  private static boolean leadsAGroup(Invocation call, JsonElement node) {
+    return call.api().get("quorate/v1/cluster").getAsJsonArray("groups").asList().stream()
+        .anyMatch(group -> node.equals(group.getAsJsonObject().get("leader")));
   }
 
   /** A node that is being removed, or is a standby, must stay so. */
@@ -91,11 +109,17 @@ final class NodeCommands {
     }
     int count = Integer.parseInt(call.argument(1));
     call.printer().announce("Waiting until " + count + " nodes are running");
+    await(
+        call,
+        () -> nodes(call).filter(node -> node.get("reachable").getAsBoolean()).count() >= count,
+        "fewer than " + count + " nodes are running");
+  }
+
+  private static void await(Invocation call, BooleanSupplier isDone, String obstacle) {
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(call.line().timeoutMs());
-    while (nodes(call).filter(node -> node.get("reachable").getAsBoolean()).count() < count) {
+    while (!isDone.getAsBoolean()) {
       if (System.nanoTime() - end > 0) {
-        throw new CommandFailure(
-            CommandFailure.TIMEOUT, "fewer than " + count + " nodes are running");
+        throw new CommandFailure(CommandFailure.TIMEOUT, obstacle);
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
     }

@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 /** Policies, parameters and global parameters. */
 final class ParameterCommands {
 
-  private static final String RULE = " NAME PATTERN JSON [--priority] [--apply-to]";
+  private static final String RULE = " NAME PATTERN JSON [--priority] [--apply-to] [--vhost]";
   private static final String POLICIES = "policies";
   private static final String OPERATOR_POLICIES = "operator-policies";
   private static final String GLOBAL = "global-parameters";
@@ -20,19 +20,21 @@ final class ParameterCommands {
   static void addTo(Map<String, Consumer<Invocation>> all) {
     all.put("set_policy" + RULE, call -> setPolicy(call, POLICIES));
     all.put("set_operator_policy" + RULE, call -> setPolicy(call, OPERATOR_POLICIES));
-    all.put("clear_policy NAME", call -> clear(call, "policy", path(POLICIES, call.vhost()), 1));
     all.put(
-        "clear_operator_policy NAME",
+        "clear_policy NAME [--vhost]",
+        call -> clear(call, "policy", path(POLICIES, call.vhost()), 1));
+    all.put(
+        "clear_operator_policy NAME [--vhost]",
         call -> clear(call, "operator policy", path(OPERATOR_POLICIES, call.vhost()), 1));
-    all.put("list_policies", call -> listPolicies(call, POLICIES));
-    all.put("list_operator_policies", call -> listPolicies(call, OPERATOR_POLICIES));
+    all.put("list_policies [--vhost]", call -> listPolicies(call, POLICIES));
+    all.put("list_operator_policies [--vhost]", call -> listPolicies(call, OPERATOR_POLICIES));
     all.put(
-        "set_parameter COMPONENT NAME JSON",
+        "set_parameter COMPONENT NAME JSON [--vhost]",
         call -> set(call, component(call), call.argument(2), call.json(3)));
     all.put(
-        "clear_parameter COMPONENT NAME",
+        "clear_parameter COMPONENT NAME [--vhost]",
         call -> clear(call, "runtime parameter", component(call), 2));
-    all.put("list_parameters", ParameterCommands::listParameters);
+    all.put("list_parameters [--vhost]", ParameterCommands::listParameters);
     all.put(
         "set_global_parameter NAME JSON",
         call -> set(call, GLOBAL, call.argument(1), call.json(2)));

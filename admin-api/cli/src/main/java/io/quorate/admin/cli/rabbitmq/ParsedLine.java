@@ -54,7 +54,6 @@ record ParsedLine(List<String> words, Map<String, String> options) {
           "--longnames",
           "--node",
           "--timeout",
-          "--vhost",
           "--erlang-cookie",
           "--formatter",
           "--printer",
@@ -108,20 +107,24 @@ record ParsedLine(List<String> words, Map<String, String> options) {
               + "; write -- before an argument that begins with a dash");
     } else if (words.size() < least || words.size() > most) {
       throw CommandFailure.usage("wrong number of arguments: expected " + usage);
-    } else if (!formatter().matches("json|csv|(pretty_)?table") && !hasForeignFormatter()) {
-      throw CommandFailure.usage("unknown formatter: expected table, csv or json");
+    } else if (!formatter().matches("json|csv|(pretty_)?table")) {
+      throw CommandFailure.usage("unknown formatter: expected table, pretty_table, csv or json");
     } else if (!option("--printer", "stdio").equals("stdio")) {
       throw CommandFailure.usage("unknown printer: expected stdio");
+    } else if (!usage.startsWith("list_")) {
+      refuseFormattersOfTables();
+    }
+  }
+
+  /** For a command whose result is no table. */
+  void refuseFormattersOfTables() {
+    if (!formatter().matches("json|table")) {
+      throw CommandFailure.usage("this command prints no table: expected --formatter json or none");
     }
   }
 
   String formatter() {
     return option("--formatter", "table").toLowerCase(Locale.ROOT);
-  }
-
-  /** Whether only RabbitMQ has the formatter. The command then prints its usual output. */
-  boolean hasForeignFormatter() {
-    return formatter().matches("erlang|inspect|json_stream|string");
   }
 
   boolean has(String option) {

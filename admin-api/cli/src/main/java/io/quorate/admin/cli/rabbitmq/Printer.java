@@ -7,10 +7,11 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import io.quorate.raftqueue.system.PlainText;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 
 /** Prints results as RabbitMQ does, since scripts split them at tabs and skip lines by count. */
 record Printer(ParsedLine line, PrintWriter out, PrintWriter err) {
@@ -59,16 +60,37 @@ record Printer(ParsedLine line, PrintWriter out, PrintWriter err) {
       printJson(rows, columns);
       return;
     }
+    List<List<String>> lines = new ArrayList<>();
     if (hasHeader && !rows.isEmpty() && !line.has("--silent") && !line.has("--no-table-headers")) {
-      printRow(columns.stream());
+      lines.add(columns);
     }
-    rows.forEach(row -> printRow(columns.stream().map(column -> cell(value(row, column)))));
+    for (JsonObject row : rows) {
+      lines.add(
+          columns.stream().map(column -> PlainText.printable(cell(value(row, column)))).toList());
+    }
+    if (line.formatter().equals("pretty_table")) {
+      printAligned(lines, columns.size());
+    } else {
+      lines.forEach(this::printRow);
+    }
   }
 
-  private void printRow(Stream<String> cells) {
+  private void printAligned(List<List<String>> lines, int columns) {
+    int[] widths =
+        IntStream.range(0, columns)
+            .map(i -> lines.stream().mapToInt(cells -> cells.get(i).length()).max().orElse(0))
+            .toArray();
+    for (List<String> cells : lines) {
+      out.println(
+          IntStream.range(0, columns)
+              .mapToObj(i -> cells.get(i) + " ".repeat(widths[i] - cells.get(i).length()))
+              .collect(Collectors.joining(" │ ", "│ ", " │")));
+    }
+  }
+
+  private void printRow(List<String> cells) {
     out.println(
-        cells
-            .map(PlainText::printable)
+        cells.stream()
             .map(cell -> isCsv() ? csv(cell) : cell)
             .collect(Collectors.joining(isCsv() ? "," : "\t")));
   }

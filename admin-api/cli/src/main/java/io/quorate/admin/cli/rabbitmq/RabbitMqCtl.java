@@ -44,22 +44,27 @@ public final class RabbitMqCtl {
     try {
       ParsedLine line = ParsedLine.of(arguments.subList(2, arguments.size()));
       if (line.has("--version") || line.words().equals(List.of("version"))) {
-        out.println(Release.RABBITMQ_VERSION);
+        line.refuseFormattersOfTables();
+        String version = Release.RABBITMQ_VERSION;
+        out.println(
+            line.formatter().equals("json") ? "{\"version\":\"" + version + "\"}" : version);
       } else if (line.has("--help") || line.words().indexOf("help") == 0) {
+        if (!line.formatter().equals("table")) {
+          throw CommandFailure.usage("the help is a text: expected no --formatter");
+        }
         out.println(
             "Beside health checks, definitions and plugins, Quorate has these commands of RabbitMQ:");
         commands().keySet().forEach(usage -> out.println("  " + usage));
       } else {
         Consumer<Invocation> command = find(line);
         Printer printer = new Printer(line, new PrintWriter(new PrintableWriter(out)), err);
-        if (line.hasForeignFormatter()) {
-          printer.warn(
-              "the formatter is ignored: expected table, csv or json, got " + line.formatter());
-        }
         NodeApi api =
             new NodeApi(
                 arguments.get(0), Path.of(arguments.get(1)), line.timeoutMs(), printer::warn);
         command.accept(new Invocation(line, api, printer, passwords));
+      }
+      if (out.checkError()) {
+        throw new CommandFailure(CommandFailure.OUTPUT, "the output could not be written");
       }
       return 0;
     } catch (CommandFailure e) {

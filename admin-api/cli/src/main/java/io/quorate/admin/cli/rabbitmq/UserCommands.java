@@ -31,13 +31,15 @@ final class UserCommands {
         "set_user_tags NAME [TAG...]",
         call -> change(call, "Setting", "tags", call.argumentsFrom(2)));
     all.put("list_users", UserCommands::list);
-    all.put("set_permissions NAME CONFIGURE WRITE READ", call -> grant(call, PERMISSIONS));
-    all.put("set_topic_permissions NAME EXCHANGE WRITE READ", call -> grant(call, TOPICS));
+    all.put(
+        "set_permissions NAME CONFIGURE WRITE READ [--vhost]", call -> grant(call, PERMISSIONS));
+    all.put(
+        "set_topic_permissions NAME EXCHANGE WRITE READ [--vhost]", call -> grant(call, TOPICS));
     all.put("set_permissions_globally NAME CONFIGURE WRITE READ", UserCommands::grantEverywhere);
-    all.put("clear_permissions NAME", call -> revoke(call, PERMISSIONS));
-    all.put("clear_topic_permissions NAME [EXCHANGE]", call -> revoke(call, TOPICS));
-    all.put("list_permissions", call -> listOfVhost(call, PERMISSIONS));
-    all.put("list_topic_permissions", call -> listOfVhost(call, TOPICS));
+    all.put("clear_permissions NAME [--vhost]", call -> revoke(call, PERMISSIONS));
+    all.put("clear_topic_permissions NAME [EXCHANGE] [--vhost]", call -> revoke(call, TOPICS));
+    all.put("list_permissions [--vhost]", call -> listOfVhost(call, PERMISSIONS));
+    all.put("list_topic_permissions [--vhost]", call -> listOfVhost(call, TOPICS));
     all.put("list_user_permissions NAME", call -> listOfUser(call, PERMISSIONS));
     all.put("list_user_topic_permissions NAME", call -> listOfUser(call, TOPICS));
   }

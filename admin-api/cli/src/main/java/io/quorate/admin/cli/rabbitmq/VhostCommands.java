@@ -28,8 +28,8 @@ final class VhostCommands {
         "disable_vhost_protection_from_deletion NAME",
         call -> change(call, Map.of("protected_from_deletion", false)));
     all.put("delete_vhost NAME", VhostCommands::delete);
-    all.put("trace_on", call -> trace(call, true));
-    all.put("trace_off", call -> trace(call, false));
+    all.put("trace_on [--vhost]", call -> trace(call, true));
+    all.put("trace_off [--vhost]", call -> trace(call, false));
   }
 
   /** Tracing is off in a virtual host that does not exist, so only its start needs one. */
@@ -59,6 +59,9 @@ final class VhostCommands {
     call.announce("Adding vhost", name);
     if (!call.hasVhost(name)) {
       call.api().put(path("vhosts", name), metadata(call));
+    } else if (!metadata(call).isEmpty()) {
+      call.printer()
+          .warn("the virtual host exists, and stays as it is; update_vhost_metadata changes it");
     }
   }
 
