@@ -19,7 +19,7 @@ RUN ls quorate-*.tar.gz 2>/dev/null \
 FROM ${BASE} AS node
 COPY --from=distribution /quorate /opt/quorate
 RUN useradd --system --uid 10001 --home-dir /var/lib/quorate --create-home --shell /usr/sbin/nologin quorate \
-  && /opt/quorate/bin/make-aot-cache
+  && { /opt/quorate/bin/make-aot-cache || echo "The image works without the cache."; }
 
 # The user, the directories and the programs that a service written for RabbitMQ's image names. Any user can start a node.
 COPY deploy/docker/start-node deploy/docker/run-as /opt/quorate/bin/

@@ -5,7 +5,7 @@ command_prepare() {
   mkdir -p "$data"
   choose_distribution
   # benchmarks/start also measures older builds without this script.
-  [ ! -x "$data/dist/bin/make-aot-cache" ] || "$data/dist/bin/make-aot-cache"
+  [ ! -x "$data/dist/bin/make-aot-cache" ] || "$data/dist/bin/make-aot-cache" || say "Going on without the cache"
   say "Prepared $(readlink "$data/dist")"
 }
 

@@ -27,6 +27,10 @@ public final class QuorateNode {
     ExitCode code = ExitCode.STOPPED;
     try {
       configuration = configure(arguments, System.getenv(), System.out);
+      if (configuration == null && System.out.checkError()) {
+        code = ExitCode.FAILED;
+        System.err.println("quorate-node: the output could not be written");
+      }
     } catch (ConfigurationException e) {
       code = ExitCode.CONFIGURATION;
       e.problems().forEach(problem -> System.err.println("quorate-node: " + problem));

@@ -14,7 +14,7 @@ public final class BackendSettings {
   public static final String STEP = "oauth2|(internal|ldap|http)(\\+(internal|ldap|http))?";
 
   private static final SettingGroup GROUP = new SettingGroup();
-  private static final ValueType<String> FILE = ValueTypes.text("a path, or nothing", ".*");
+  private static final ValueType<String> FILE = ValueTypes.optionalPath();
   private static final ValueType<String> LOCATION =
       ValueTypes.text("an http or https URL, or nothing", "|https?://[^\\s#]+");
   private static final ValueType<List<String>> STEPS =

@@ -66,7 +66,7 @@ public final class LdapSettings {
 
   private static final SettingGroup GROUP = new SettingGroup();
   private static final ValueType<String> TEXT = ValueTypes.text("a text, or nothing", ".*");
-  private static final ValueType<String> FILE = ValueTypes.text("a path, or nothing", ".*");
+  private static final ValueType<String> FILE = ValueTypes.optionalPath();
   private static final ValueType<String> NAME =
       ValueTypes.text(
           "a text with ${username} or ${ad_user}, or nothing", "|.*\\$\\{(username|ad_user)}.*");

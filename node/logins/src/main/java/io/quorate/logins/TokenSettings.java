@@ -84,7 +84,7 @@ public final class TokenSettings {
   public static final Setting<String> CA =
       GROUP.declare(
           "oauth.ca",
-          ValueTypes.text("a path, or nothing", ".*"),
+          ValueTypes.optionalPath(),
           "",
           "File with the authority of the issuer's server, in place of those that Java trusts.");
 

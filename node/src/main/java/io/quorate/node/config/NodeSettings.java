@@ -70,12 +70,10 @@ public final class NodeSettings {
           "6671",
           "Port for the traffic between nodes, unless cluster.nodes or cluster.address "
               + "names the port.");
-  private static final String FILE = "a path, or nothing";
-
   public static final Setting<String> DEFINITIONS_FILE =
       GROUP.declare(
           "definitions.file",
-          ValueTypes.text(FILE, ".*"),
+          ValueTypes.optionalPath(),
           "",
           "File with definitions in RabbitMQ's JSON format, or a directory of such files. The"
               + " node imports them at its start if the cluster has no users yet, instead of"
@@ -89,13 +87,13 @@ public final class NodeSettings {
   public static final Setting<String> RABBITMQ_DIR =
       GROUP.declare(
           "rabbitmq.dir",
-          ValueTypes.text(FILE, ".*"),
+          ValueTypes.optionalPath(),
           "",
           "Directory with rabbitmq.conf. The node then reads RabbitMQ's files and variables too.");
   public static final Setting<String> PORTS_FILE =
       GROUP.declare(
           "ports.file",
-          ValueTypes.text(FILE, ".*"),
+          ValueTypes.optionalPath(),
           "",
           "File into which the ready node writes its addresses, for scripts.");
   public static final Setting<String> DEFAULT_USER =
@@ -123,14 +121,14 @@ public final class NodeSettings {
   public static final Setting<String> TLS_CERTIFICATE =
       GROUP.declare(
           "tls.certificate",
-          ValueTypes.text(FILE, ".*"),
+          ValueTypes.optionalPath(),
           "",
           "File with the certificate that this node shows to clients, and those of its issuers."
               + " Setting it opens amqp.tls-port and makes the admin API use TLS only.");
   public static final Setting<String> TLS_KEY =
       GROUP.declare(
           "tls.key",
-          ValueTypes.text(FILE, ".*"),
+          ValueTypes.optionalPath(),
           "",
           "File with the private key of tls.certificate.");
   public static final Setting<String> TLS_KEY_PASSWORD =
@@ -144,7 +142,7 @@ public final class NodeSettings {
   public static final Setting<String> TLS_ISSUERS =
       GROUP.declare(
           "tls.issuers",
-          ValueTypes.text(FILE, ".*"),
+          ValueTypes.optionalPath(),
           "",
           "File from which the issuers that tls.certificate lacks are taken.");
   public static final Setting<List<String>> TLS_VERSIONS =
@@ -158,7 +156,7 @@ public final class NodeSettings {
   public static final Setting<String> TLS_CLIENT_CA =
       GROUP.declare(
           "tls.client-ca",
-          ValueTypes.text(FILE, ".*"),
+          ValueTypes.optionalPath(),
           "",
           "File with the authority that issues client certificates.");
   public static final Setting<Integer> TLS_CLIENT_DEPTH =
@@ -257,14 +255,14 @@ public final class NodeSettings {
   public static final Setting<String> LOG_FILE =
       GROUP.declare(
           "log.file",
-          ValueTypes.text(FILE, ".*"),
+          ValueTypes.optionalPath(),
           "",
           "File for the log, in addition to the console. A new file begins every day and after 100"
               + " MB; the last 10 are kept.");
   public static final Setting<String> AUDIT_FILE =
       GROUP.declare(
           "audit.file",
-          ValueTypes.text(FILE, ".*"),
+          ValueTypes.optionalPath(),
           "",
           "File for the audit log, which records refused logins, refused operations and "
               + "administrative changes. If it is empty, these lines go to the node's log.");

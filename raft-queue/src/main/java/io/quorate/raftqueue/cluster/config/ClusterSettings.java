@@ -19,7 +19,7 @@ public final class ClusterSettings {
   public static final Setting<String> KEY =
       GROUP.declare(
           "cluster.key",
-          ValueTypes.text("a path, or nothing", ".*"),
+          ValueTypes.optionalPath(),
           "",
           "File with the key that nodes use to recognise each other and to encrypt their "
               + "traffic. It must be the same on every node, and is required if other machines "
@@ -97,7 +97,7 @@ public final class ClusterSettings {
   public static final Setting<String> RESTORE =
       GROUP.declare(
           "cluster.restore",
-          ValueTypes.text("a path, or nothing", ".*"),
+          ValueTypes.optionalPath(),
           "",
           "Directory with a backup from which this node creates a new cluster of one node."
               + " The setting is ignored once the node has restored the backup.");
