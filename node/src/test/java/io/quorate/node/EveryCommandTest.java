@@ -51,13 +51,17 @@ class EveryCommandTest {
 
   private static final Pattern WORD = Pattern.compile("(?:'[^']*'|[^ '])+");
 
-  /** A healthy cluster of one node, without a migration, has to refuse these commands. */
+  /**
+   * A healthy cluster of one node, without a migration or dead letters, has to refuse these
+   * commands.
+   */
   private static final Set<String> REFUSED =
       Set.of(
           "cluster found",
           "cluster restart",
           "doctor",
           "queue quarantine",
+          "message retry",
           "node drain",
           "node remove",
           "node replace",
@@ -155,6 +159,9 @@ class EveryCommandTest {
     String url = "s3://ann:hunter2@127.0.0.1:9/monday";
     List<String> words = new ArrayList<>(List.of(name(command).split(" ")));
     words.add(path instanceof OptionSpec option ? option.longestName() + "=" + url : url);
+    if (path instanceof OptionSpec option && option.longestName().equals("--certificate")) {
+      words.add("--ca=system");
+    }
 
     Result result = run(words);
 
@@ -264,7 +271,7 @@ class EveryCommandTest {
    */
   private static Result runAccepted(CommandSpec command, Scene scene, List<OptionSpec> options)
       throws Exception {
-    if (name(command).equals("message cancel")) {
+    if (name(command).matches("message (cancel|retry)")) {
       prepare(scene, "message");
     } else if (name(command).matches("(trash|backup) .*")) {
       prepare(scene, "message");

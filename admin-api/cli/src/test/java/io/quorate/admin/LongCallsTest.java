@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Calls that take longer than {@code admin.request-timeout}. */
+/** Calls that take longer than {@code admin.request-timeout}, and work that outlasts its call. */
 @Tag("commands")
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class LongCallsTest {
@@ -43,6 +43,7 @@ class LongCallsTest {
   @TempDir Path directory;
   private final CatalogBroker cluster = new CatalogBroker();
   private final StringWriter out = new StringWriter();
+  private Duration requestTimeout = REQUEST_TIMEOUT;
 
   @Test
   void anImportShowsItsProgressWhileItWaits() throws Exception {
@@ -122,8 +123,8 @@ class LongCallsTest {
     "finish, FINISHING, ABORTED, 1",
     "finish --wait=1ms, FINISHING, FINISHING, 1",
     "finish --no-wait, FINISHING, FINISHING, 0",
-    "abort, ABORTING, ABORTED, 0",
-    "abort --wait=1ms, ABORTING, ABORTING, 1"
+    "abort --force, ABORTING, ABORTED, 0",
+    "abort --force --wait=1ms, ABORTING, ABORTING, 1"
   })
   void theEndOfAMigrationSucceedsOnlyWhenItIsReached(
       String command, Migrations.Phase first, Migrations.Phase last, int expected)
@@ -149,25 +150,36 @@ class LongCallsTest {
         proxy(
             Bridges.class,
             (self, method, arguments) ->
-                method.getName().equals("migrations") ? migrations : List.of());
+                method.getName().equals("migrations")
+                    ? migrations
+                    : CompletableFuture.completedFuture(List.of()));
     StringWriter err = new StringWriter();
+    requestTimeout = Duration.ofMinutes(1);
 
-    int code = run(cluster.broker, bridges, err, ("migrate " + command).split(" "));
+    int code = run(new InMemoryCluster().store(1), bridges, err, ("migrate " + command).split(" "));
 
     assertThat(out.toString()).as("%s", err).contains("is " + last.label());
     assertThat(code).as("%s", err).isEqualTo(expected);
   }
 
   @Test
-  void outputThatCannotBeWrittenFailsTheCommand() throws Exception {
-    PrintWriter closed = new PrintWriter(Files.newBufferedWriter(directory.resolve("cluster.pem")));
-    closed.close();
+  void aNewShovelIsCreatedAlsoIfItsCallIsRepeated() throws Exception {
+    AtomicInteger starts = new AtomicInteger();
+    Bridges bridges =
+        proxy(
+            Bridges.class,
+            (self, method, arguments) ->
+                method.getName().equals("awaitStart") && starts.incrementAndGet() == 1
+                    ? CompletableFuture.failedFuture(
+                        new RefusedException(RefusedException.Reason.UNAVAILABLE, "busy"))
+                    : method.invoke(AcceptingBridges.INSTANCE, arguments));
     StringWriter err = new StringWriter();
+    requestTimeout = Duration.ofMinutes(1);
 
-    int code = Quorate.run(new String[] {"cluster", "key"}, closed, new PrintWriter(err), Map.of());
+    run(cluster.broker, bridges, err, "bridge", "set", "copy", "src-queue=in");
 
-    assertThat(code).isEqualTo(1);
-    assertThat(err.toString()).contains("the output could not be written");
+    assertThat(starts).as("%s", err).hasValue(2);
+    assertThat(out.toString()).as("%s", err).isEqualTo("shovel copy is created\n");
   }
 
   private int run(Broker broker, Bridges bridges, StringWriter err, String... args)
@@ -175,7 +187,7 @@ class LongCallsTest {
     Path key = Files.writeString(directory.resolve("operator.key"), "secret");
     try (Services services =
             Services.create(
-                TestCluster.ANY_PORT.with(AdminSettings.REQUEST_TIMEOUT, REQUEST_TIMEOUT),
+                TestCluster.ANY_PORT.with(AdminSettings.REQUEST_TIMEOUT, requestTimeout),
                 broker,
                 new InMemoryCluster().status(1),
                 TestCluster.NO_MESSAGES,
@@ -186,7 +198,7 @@ class LongCallsTest {
       Map<String, String> environment =
           Map.of(
               Quorate.ENVIRONMENT_VARIABLE,
-              "127.0.0.1:" + server.port(),
+              "127.0.0.1:%1$d,localhost:%1$d".formatted(server.port()),
               "QUORATE_KEY",
               key.toString());
       return Quorate.run(

@@ -329,6 +329,18 @@ class QuorateTest {
   }
 
   @Test
+  void outputThatCannotBeWrittenFailsTheCommand() throws Exception {
+    PrintWriter closed = new PrintWriter(new StringWriter());
+    closed.close();
+    StringWriter err = new StringWriter();
+
+    int code = Quorate.run(new String[] {"cluster", "key"}, closed, new PrintWriter(err), Map.of());
+
+    assertThat(code).isEqualTo(1);
+    assertThat(err.toString()).contains("the output could not be written");
+  }
+
+  @Test
   void aRecoveryShowsEachGroupBeforeItIsAccepted() {
     assertThat(cluster.quorate("cluster", "recover").out())
         .startsWith(

@@ -86,12 +86,19 @@ final class Watch implements IExecutionStrategy {
       StringWriter page = new StringWriter();
       Screen screen = new Screen(page, size.columns());
       line.setOut(screen);
-      line.setErr(screen);
+      if (!root.isJson()) {
+        line.setErr(screen);
+      }
       String failure = run(parsed);
+      if (failure != null) {
+        line.getErr().println(failure);
+      }
       screen.flush();
-      String text = failure == null ? page.toString() : page + failure + System.lineSeparator();
+      String text = page.toString();
       out.print(terminal.isPresent() ? CLEAR + cut(text, size.rows()) : text);
-      out.flush();
+      if (out.checkError()) { // it flushes too
+        return ExitCodes.FAILED;
+      }
       try {
         Thread.sleep(pause.toMillis());
       } catch (InterruptedException e) {

@@ -52,6 +52,7 @@ public final class AdminClient implements AutoCloseable {
       new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
   private final Credentials credentials;
   private final Function<Endpoint, @Nullable SslContext> tls;
+  private final Function<Endpoint, @Nullable String> obstacle;
   private final Duration timeout;
   private final Gaps gaps;
 
@@ -64,6 +65,7 @@ public final class AdminClient implements AutoCloseable {
    * @param endpoints at least one, in the order of the attempts
    * @param credentials of all calls
    * @param tls gives null without encryption
+   * @param obstacle says why no call may go to an endpoint now; gives null if one may
    * @param timeout for each call, for all endpoints together
    * @param gaps notes what the replies lack
    */
@@ -71,8 +73,10 @@ public final class AdminClient implements AutoCloseable {
       List<Endpoint> endpoints,
       Credentials credentials,
       Function<Endpoint, @Nullable SslContext> tls,
+      Function<Endpoint, @Nullable String> obstacle,
       Duration timeout,
       Gaps gaps) {
+    this.obstacle = obstacle;
     this.gaps = gaps;
     this.tls = tls;
     this.credentials = credentials;
@@ -196,12 +200,22 @@ public final class AdminClient implements AutoCloseable {
     Endpoint unused = new Endpoint("127.0.0.1", 1);
     try (AdminClient client =
         new AdminClient(
-            List.of(unused), Credentials.NONE, endpoint -> null, Duration.ZERO, new Gaps())) {
+            List.of(unused),
+            Credentials.NONE,
+            endpoint -> null,
+            endpoint -> null,
+            Duration.ZERO,
+            new Gaps())) {
       client.channel(unused);
     }
   }
 
+  /** Each call is checked, because another program can take the port of a node that restarts. */
   private ManagedChannel channel(Endpoint endpoint) {
+    String reason = obstacle.apply(endpoint);
+    if (reason != null) {
+      throw Status.UNAVAILABLE.withCause(new ConnectException(reason)).asRuntimeException();
+    }
     return channels.computeIfAbsent(
         endpoint,
         key ->

@@ -11,12 +11,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
+import picocli.CommandLine.TypeConversionException;
 
 /** The options that say which nodes the command line asks, and as whom. */
 public final class Connector {
@@ -109,19 +111,38 @@ public final class Connector {
     Startup.awaitTransport();
     String fromEnvironment = environment.getOrDefault(ENDPOINTS_VARIABLE, "");
     String source = endpoint != null ? "--endpoint" : ENDPOINTS_VARIABLE;
-    String text =
-        endpoint != null
-            ? endpoint
-            : fromEnvironment.isBlank() ? DEFAULT_ENDPOINTS : fromEnvironment;
+    boolean isDefault = endpoint == null && fromEnvironment.isBlank();
+    String text = endpoint != null ? endpoint : isDefault ? DEFAULT_ENDPOINTS : fromEnvironment;
     List<Endpoint> endpoints;
     try {
       endpoints = Endpoint.parseList(text);
     } catch (IllegalArgumentException e) {
       throw new ParameterException(spec.commandLine(), source + ": " + e.getMessage());
     }
-    Credentials credentials = known == null ? credentials() : known;
-    known = credentials;
-    return new AdminClient(endpoints, credentials, encryption(endpoints.size())::of, timeout, gaps);
+    try {
+      Credentials credentials = known == null ? credentials() : known;
+      known = credentials;
+      return new AdminClient(
+          endpoints,
+          credentials,
+          encryption(endpoints.size())::of,
+          isDefault ? checkOfListeners() : named -> null,
+          timeout,
+          gaps);
+    } catch (TypeConversionException e) {
+      throw new ParameterException(
+          spec.commandLine(), "cannot use a key or a certificate: " + e.getMessage());
+    }
+  }
+
+  /** With an authority the node proves itself, except to the operator, who accepts any name. */
+  private Function<Endpoint, @Nullable String> checkOfListeners() {
+    if (isOperator()) {
+      return LocalListeners.ofThisMachine(keyFile(), true)::findObstacle;
+    }
+    return authority().isEmpty()
+        ? LocalListeners.ofThisMachine(null, !userName().isEmpty())::findObstacle
+        : proven -> null;
   }
 
   /** What the replies to all its clients lack. */
@@ -130,7 +151,7 @@ public final class Connector {
   }
 
   private Encryption encryption(int endpoints) {
-    String file = authority == null ? environment.getOrDefault("QUORATE_CA", "") : authority;
+    String file = authority();
     if (file.isEmpty() && !certificate().isEmpty()) {
       throw new ParameterException(spec.commandLine(), "--certificate: expected --ca too");
     }
@@ -144,6 +165,18 @@ public final class Connector {
 
   private boolean isOperator() {
     return user == null && (key != null || !environment.getOrDefault("QUORATE_KEY", "").isEmpty());
+  }
+
+  private Path keyFile() {
+    return key == null ? LocalPaths.of(environment.getOrDefault("QUORATE_KEY", "")) : key;
+  }
+
+  private String userName() {
+    return user == null ? environment.getOrDefault("QUORATE_USER", "") : user;
+  }
+
+  private String authority() {
+    return authority == null ? environment.getOrDefault("QUORATE_CA", "") : authority;
   }
 
   private String certificate() {
@@ -162,9 +195,8 @@ public final class Connector {
   }
 
   private Credentials credentials() {
-    String keyFile = environment.getOrDefault("QUORATE_KEY", "");
     if (isOperator()) {
-      Path file = key == null ? Path.of(keyFile) : key;
+      Path file = keyFile();
       try {
         return Credentials.of(OperatorKey.read(file));
       } catch (IOException e) {
@@ -172,7 +204,7 @@ public final class Connector {
             spec.commandLine(), "cannot read the operator key " + file + ": " + keyProblem(e));
       }
     }
-    String name = user == null ? environment.getOrDefault("QUORATE_USER", "") : user;
+    String name = userName();
     if (name.isEmpty()) {
       return certificate().isEmpty() ? Credentials.of("guest", "guest") : Credentials.NONE;
     }

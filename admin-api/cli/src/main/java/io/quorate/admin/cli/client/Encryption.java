@@ -12,7 +12,6 @@ import java.net.NetworkInterface;
 import java.net.Proxy;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLException;
@@ -47,8 +46,10 @@ final class Encryption {
       throws IOException {
     this.isRequested = !authority.isEmpty();
     this.trust =
-        isRequested && !authority.equals("system") ? ClientTls.trust(Path.of(authority)) : null;
-    this.keys = certificate.isEmpty() ? null : ClientTls.keyManager(Path.of(certificate));
+        isRequested && !authority.equals("system")
+            ? ClientTls.trust(LocalPaths.of(authority))
+            : null;
+    this.keys = certificate.isEmpty() ? null : ClientTls.keyManager(LocalPaths.of(certificate));
     this.isOperator = isOperator;
     this.timeout = timeout;
   }

@@ -218,14 +218,22 @@ public final class MigrateCommand extends CommandGroup {
 
   private void end(boolean isAbort, Ending options) {
     boolean waits = options.waiting.isWanted();
-    Migration reply =
-        root.call(
-            MigrationServiceGrpc.getEndMigrationMethod(),
-            EndMigrationRequest.newBuilder()
-                .setAbort(isAbort)
-                .setForce(options.force)
-                .setNow(options.now)
-                .build());
+    EndMigrationRequest request =
+        EndMigrationRequest.newBuilder()
+            .setAbort(isAbort)
+            .setForce(options.force)
+            .setNow(options.now)
+            .build();
+    Migration reply;
+    try (AdminClient client = root.connect()) {
+      // As a stream, since a silent node in this first reply leaves no gap in the account.
+      reply =
+          client.stream(
+              (channel, ms) ->
+                  MigrationServiceGrpc.newBlockingStub(channel)
+                      .withDeadlineAfter(ms, TimeUnit.MILLISECONDS)
+                      .endMigration(request));
+    }
     Migration last = waits ? awaitEnd(reply, options.waiting.limit()) : reply;
     root.print(
         last,

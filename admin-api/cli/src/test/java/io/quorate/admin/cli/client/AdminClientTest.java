@@ -26,6 +26,7 @@ class AdminClientTest {
               new Endpoint("127.0.0.1", 3)),
           Credentials.NONE,
           endpoint -> null,
+          endpoint -> null,
           Duration.ofHours(3),
           new Gaps());
   private final List<Integer> askedPorts = new ArrayList<>();
