@@ -223,7 +223,7 @@ class ChangeImpactTest extends ThreeNodeFixture {
         "PUT",
         "users/maker",
         "{'password_hash': '%s', 'tags': 'policymaker'}".formatted(ApiCalls.quickHash("secret")));
-    api.succeed("PUT", "permissions/own/maker", "{'configure': '', 'write': '', 'read': ''}");
+    api.succeed("PUT", "permissions/own/maker", "{'configure': '', 'write': '', 'read': '.*'}");
     declare("hidden", null, numbers(7));
     ApiCalls maker = new ApiCalls(nodes.api(2), "maker:secret");
     String policy = "{'pattern': 'hidden', 'definition': {'max-length': 0}}";

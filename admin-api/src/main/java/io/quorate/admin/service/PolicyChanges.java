@@ -1,13 +1,20 @@
 package io.quorate.admin.service;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.quorate.admin.definitions.CatalogChanges;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.rights.AnswerPendingException;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Finds and changes policies and operator policies, by the rights of a user. Thread-safe. */
@@ -15,8 +22,10 @@ public final class PolicyChanges {
 
   private final Broker broker;
   private final CatalogChanges changes;
+  private final Executor executor;
 
-  PolicyChanges(Broker broker, CatalogChanges changes) {
+  PolicyChanges(Broker broker, CatalogChanges changes, Executor executor) {
+    this.executor = executor;
     this.broker = broker;
     this.changes = changes;
   }
@@ -34,13 +43,42 @@ public final class PolicyChanges {
 
   public CompletableFuture<?> put(UserDefinition user, PolicyDefinition policy, boolean isPlan) {
     requireRight(user, policy.vhost(), policy.operator());
-    return changes.by(user).make(new CatalogChange.PutPolicy(policy), isPlan);
+    return requireAccess(user, policy.vhost(), policy.name(), policy)
+        .thenCompose(granted -> changes.by(user).make(new CatalogChange.PutPolicy(policy), isPlan));
   }
 
   public CompletableFuture<?> delete(
       UserDefinition user, String vhost, String name, boolean isOperator, boolean isPlan) {
     requireRight(user, vhost, isOperator);
-    return changes.by(user).make(new CatalogChange.DeletePolicy(vhost, name, isOperator), isPlan);
+    CatalogChange change = new CatalogChange.DeletePolicy(vhost, name, isOperator);
+    return requireAccess(user, vhost, name, null)
+        .thenCompose(granted -> changes.by(user).make(change, isPlan));
+  }
+
+  /**
+   * Checks the permissions for the stored policy of a name, and for its successor. An administrator
+   * needs none, as for an import, since it can grant itself all of them.
+   */
+  private CompletableFuture<?> requireAccess(
+      UserDefinition user, String vhost, String name, @Nullable PolicyDefinition next) {
+    if (Right.ADMINISTRATOR.isOf(user)) {
+      return completedFuture(null);
+    }
+    Supplier<CompletableFuture<Boolean>> check =
+        () -> {
+          Access access = Objects.requireNonNull(Access.of(broker.catalog(), user, vhost));
+          PolicyDefinition stored = find(vhost, name, false);
+          if (stored != null) {
+            access.changePolicy(stored);
+          }
+          if (next != null) {
+            access.setPolicy(next);
+          }
+          return completedFuture(true);
+        };
+    return broker
+        .refreshCatalog()
+        .thenComposeAsync(refreshed -> AnswerPendingException.repeat(check, executor), executor);
   }
 
   /** A policymaker changes the policies of its virtual hosts. Throws ACCESS_REFUSED for others. */

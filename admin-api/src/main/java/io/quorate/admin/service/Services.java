@@ -81,7 +81,7 @@ public record Services(
         reports,
         new Clients(broker, reports, executor),
         new Accounts(broker, definitions.changes()),
-        new PolicyChanges(broker, definitions.changes()),
+        new PolicyChanges(broker, definitions.changes(), executor),
         new BridgeOperations(broker, bridges, messages, definitions.changes()),
         definitions,
         executor);

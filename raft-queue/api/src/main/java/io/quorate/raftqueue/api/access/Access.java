@@ -15,6 +15,7 @@ import io.quorate.raftqueue.api.rights.Authority;
 import io.quorate.raftqueue.api.rights.Permissions;
 import io.quorate.raftqueue.api.rights.Permissions.TopicPermissions;
 import io.quorate.raftqueue.pattern.NamePattern;
+import io.quorate.raftqueue.pattern.NameSet;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -247,6 +248,70 @@ public final class Access {
     }
   }
 
+  // ---- policies
+
+  /**
+   * Sets, replaces or deletes a policy. Whatever its keys are, it can remove messages, or displace
+   * a policy that hides parts of them. So the user must be able to read all that it can ever match.
+   */
+  public void changePolicy(PolicyDefinition policy) {
+    requireReach(Right.READ, policy);
+  }
+
+  /** As {@link #changePolicy}, with the rights for where the policy sends messages. */
+  public void setPolicy(PolicyDefinition policy) {
+    changePolicy(policy);
+    Map<String, Object> keys = policy.settings();
+    if (keys.get("dead-letter-exchange") instanceof String deadLetters) {
+      requireExchange(Right.WRITE, deadLetters);
+    }
+    if (keys.get(PolicyDefinition.HISTORY_STREAM) instanceof String history) {
+      writeStream(history);
+    }
+    if (keys.get(PolicyDefinition.ALTERNATE) instanceof String alternate) {
+      requireExchange(Right.WRITE, alternate);
+      NameSet reach = NameSet.around(policy.pattern());
+      if (reach.contains("")) {
+        requireExchange(Right.READ, ""); // permissions know it by another name
+      }
+      // The alternate exchange gets messages with any routing key.
+      Stream.concat(
+              catalog.exchanges(vhost).stream().map(ExchangeDefinition::name),
+              parts.stream().flatMap(part -> part.topics().keySet().stream()))
+          .filter(reach::contains)
+          .forEach(exchange -> requireTopic(Right.READ, exchange, Set.of("#")));
+    }
+    if (PolicyDefinition.OF_FEDERATION.stream().anyMatch(keys::containsKey)) {
+      requireReach(Right.WRITE, policy);
+    }
+  }
+
+  /** Patterns are compared, and not the present names, because a policy reaches later ones too. */
+  private void requireReach(Right right, PolicyDefinition policy) {
+    NameSet reach = NameSet.around(policy.pattern());
+    boolean isOfExchanges = policy.appliesTo().equals("exchanges");
+    for (String name : reach.literals()) {
+      if (isOfExchanges || policy.appliesTo().equals("all")) {
+        requireExchange(right, name);
+      }
+      if (!isOfExchanges) {
+        requireQueue(right, name);
+      }
+    }
+    List<String> granted =
+        parts.stream()
+            .map(part -> patternOf(part, right).toString())
+            .filter(pattern -> !pattern.isEmpty()) // as a permission it matches no name
+            .toList();
+    if (!granted.contains(policy.pattern())
+        && !reach.isOtherwiseIn(granted.stream().map(NameSet::within).toList())) {
+      throw new RefusedException(
+          RefusedException.Reason.ACCESS_REFUSED,
+          "user '%s' may not change policy '%s' of vhost '%s': expected a pattern that can match only names that the user may %s, got '%s'"
+              .formatted(user.name(), policy.name(), vhost, right.text, policy.pattern()));
+    }
+  }
+
   // ---- messages
 
   /** Consumes, gets, purges, or cancels delayed messages. */
@@ -321,10 +386,14 @@ public final class Access {
   }
 
   private static boolean isGranted(Permissions permissions, Right right, String name) {
+    return patternOf(permissions, right).isFoundIn(name);
+  }
+
+  private static NamePattern patternOf(Permissions permissions, Right right) {
     return switch (right) {
-      case CONFIGURE -> permissions.configure().isFoundIn(name);
-      case WRITE -> permissions.write().isFoundIn(name);
-      case READ -> permissions.read().isFoundIn(name);
+      case CONFIGURE -> permissions.configure();
+      case WRITE -> permissions.write();
+      case READ -> permissions.read();
     };
   }
 
