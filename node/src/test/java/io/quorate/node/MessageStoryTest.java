@@ -176,7 +176,9 @@ class MessageStoryTest extends ThreeNodeFixture {
         "stored c.orders",
         "queue_deleted c.orders");
     assertThat(find("purged"))
-        .contains("purged from queue 'c.orders' by user 'guest'; it went to the trash");
+        .contains("purged from queue 'c.orders' by user 'guest'; it went to the trash")
+        .containsOnlyOnce("stored in queue 'c.orders'")
+        .containsOnlyOnce("restored from the trash to queue 'c.orders'");
     assertThat(stories(api, "queue=c.orders")).hasSize(2);
   }
 
@@ -264,6 +266,41 @@ class MessageStoryTest extends ThreeNodeFixture {
     api.succeed("PUT", "permissions/reused/clerk", rights);
     assertThat(stories(clerk, "id=earlier")).isEmpty();
     expect("earlier", "published", "stored e.open", "queue_deleted e.open");
+  }
+
+  @Test
+  void aReaderLearnsNothingThatAShovelHasReplaced() throws Exception {
+    api.succeed(
+        "PUT",
+        "users/partner",
+        "{'password_hash':'%s','tags':'management'}".formatted(ApiCalls.quickHash("x")));
+    api.succeed("PUT", "permissions/%2F/partner", "{'configure':'','write':'','read':'^g.feed$'}");
+    ApiCalls partner = new ApiCalls(nodes.api(1), "partner:x");
+    declare("g.outbox", null, List.of());
+    channel.queueBind("g.outbox", "amq.topic", "patient.*");
+    channel.exchangeDeclare("g.partners", "fanout");
+    for (String queue : List.of("g.archive", "g.feed", "g.other")) {
+      declare(queue, null, List.of());
+      channel.queueBind(queue, "g.partners", "");
+    }
+    api.succeed(
+        "PUT",
+        "parameters/shovel/%2F/g",
+        "{'value':{'src-uri':'amqp://','src-queue':'g.outbox','dest-uri':'amqp://','dest-exchange':'g.partners','dest-exchange-key':'report','dest-publish-properties':{'message_id':'public'}}}");
+
+    send("amq.topic", "patient.miller", "record-4711");
+
+    awaitAsserted(
+        () ->
+            assertThat(stories(partner, "id=public"))
+                .containsExactly(List.of("forwarded", "stored g.feed")));
+    assertThat(partner.get("quorate/v1/messages?queue=g.feed").toString())
+        .contains("public", "report")
+        .doesNotContain("miller", "record-4711");
+    for (String guess : List.of("id=record-4711", "routing-key=patient.miller")) {
+      assertThat(stories(partner, guess)).as(guess).isEmpty();
+      assertThat(stories(api, guess).get(0)).startsWith("published").contains("stored g.feed");
+    }
   }
 
   private ApiCalls addTemp() throws Exception {

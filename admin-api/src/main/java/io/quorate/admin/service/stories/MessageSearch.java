@@ -56,6 +56,9 @@ public final class MessageSearch {
   /** The latest comes first. Only one step of the search runs at a time. */
   private final List<Story> stories = new ArrayList<>();
 
+  /** What the query has found. A user who may see none of a story's must not learn of the match. */
+  private final Set<MessageRecord> matches = new HashSet<>();
+
   /** In a search by a queue, the records of that queue. They must be a part of their stories. */
   private final Set<MessageRecord> arrivals = new HashSet<>();
 
@@ -77,6 +80,7 @@ public final class MessageSearch {
         .run(RecordSearch.of(lookup, query.sinceMs()))
         .thenCompose(
             found -> {
+              matches.addAll(found);
               if (lookup.field() == Field.QUEUE) {
                 arrivals.addAll(found);
               }
@@ -230,8 +234,7 @@ public final class MessageSearch {
           done.thenCompose(before -> sight.visiblePart(plot))
               .thenAccept(
                   visible -> {
-                    if (visible.stream()
-                        .anyMatch(one -> arrivals.isEmpty() || arrivals.contains(one.first()))) {
+                    if (visible.stream().anyMatch(one -> matches.contains(one.first()))) {
                       stories.add(narrator.tell(plot, visible));
                     }
                   });

@@ -34,7 +34,10 @@ record Narrator(
     List<StoryStep> steps = new ArrayList<>();
     List<String> notes = new ArrayList<>(missingFrom(plot));
     for (Chapter chapter : visible) {
-      chapter.records().forEach(record -> steps.add(step(record, chapter.has(Shape.TRASH))));
+      boolean isRestore = plot.isRestore(chapter);
+      chapter
+          .records()
+          .forEach(record -> steps.add(step(record, chapter.has(Shape.TRASH), isRestore)));
       String queue = nameOf(chapter.first().queueId());
       if (lacksDelivery(chapter)) {
         notes.add(
@@ -102,8 +105,9 @@ record Narrator(
 
   /**
    * @param isKept whether the stay of this record ends in the trash
+   * @param isRestore whether that stay begins with a restore from the trash
    */
-  private StoryStep step(MessageRecord record, boolean isKept) {
+  private StoryStep step(MessageRecord record, boolean isKept, boolean isRestore) {
     Client client = record.client();
     Client shown = client != null && Right.seesClient(user, client) ? client : null;
     boolean isOfQueue = record.kind().shape() != Shape.PUBLICATION;
@@ -116,7 +120,7 @@ record Narrator(
         queue == null ? null : queue.name(),
         shown == null ? null : shown.user(),
         shown == null || shown.connection().isEmpty() ? null : shown.connection(),
-        textOf(record, describe(record, shown), isKept));
+        textOf(record, describe(record, shown), isKept, isRestore));
   }
 
   private String describe(MessageRecord record, @Nullable Client shown) {
@@ -134,7 +138,7 @@ record Narrator(
     return queue == null ? "the deleted queue " + queueId : "queue '" + queue.name() + "'";
   }
 
-  private String textOf(MessageRecord record, String client, boolean isKept) {
+  private String textOf(MessageRecord record, String client, boolean isKept, boolean isRestore) {
     String queue = nameOf(record.queueId());
     String then =
         record.amount() == 1 ? ", and became a dead letter" : isKept ? "" : ", and was dropped";
@@ -146,7 +150,8 @@ record Narrator(
           "not confirmed: a queue or the quota of the virtual host has refused it, or its"
               + " transaction had no effect";
       case UNANSWERED -> "not confirmed: its node got no answer from the queues";
-      case STORED -> "stored in " + queue + delay(record);
+      case STORED ->
+          (isRestore ? "restored from the trash to " : "stored in ") + queue + delay(record);
       case STORED_DEAD_LETTER -> "stored in " + queue + " as a dead letter" + delay(record);
       case REFUSED ->
           "refused by a limit of "

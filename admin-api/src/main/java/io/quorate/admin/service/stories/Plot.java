@@ -5,12 +5,14 @@ import static io.quorate.raftqueue.api.records.MessageRecord.BY_TIME;
 import io.quorate.raftqueue.api.records.MessageRecord;
 import io.quorate.raftqueue.api.records.RecordKind;
 import io.quorate.raftqueue.api.records.RecordKind.Shape;
+import io.quorate.raftqueue.api.stats.Client;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -34,6 +36,13 @@ record Plot(List<Chapter> chapters) {
 
     boolean has(Shape shape) {
       return records.stream().anyMatch(record -> record.kind().shape() == shape);
+    }
+
+    private boolean endsInTrash() {
+      return has(Shape.TRASH)
+          || records.stream()
+              .anyMatch(
+                  record -> record.kind().shape() == Shape.RANGE && !record.texts().isEmpty());
     }
   }
 
@@ -67,6 +76,60 @@ record Plot(List<Chapter> chapters) {
               : new Chapter(List.of(record), false));
     }
     return new Plot(chapters);
+  }
+
+  /**
+   * The publication or forwarding that has brought the message to a queue. A record names only the
+   * first queue of its route, so for the others it is the latest one that can have led there.
+   */
+  Optional<Chapter> causeOf(Chapter arrival, long vhostId) {
+    long queueId = arrival.first().queueId();
+    boolean isDeadLetter = arrival.first().kind() == RecordKind.STORED_DEAD_LETTER;
+    Chapter latest = null;
+    boolean isEarlier = true;
+    for (Chapter chapter : chapters) {
+      isEarlier &= !chapter.equals(arrival);
+      MessageRecord record = chapter.first();
+      Client client = record.client();
+      if (record.kind().shape() != Shape.PUBLICATION
+          || client == null
+          || client.vhostId() != vhostId) {
+        continue;
+      }
+      if (record.queueId() == queueId && !isDeadLetter) {
+        return Optional.of(chapter);
+      } else if (isEarlier && record.amount() > (isDeadLetter ? 0 : 1)) {
+        latest = chapter;
+      }
+    }
+    return Optional.ofNullable(latest);
+  }
+
+  /**
+   * Whether only a restore can explain an arrival: the trash has taken the message from its last
+   * stay, and nobody has published it since. Stays of a route with several queues are told apart by
+   * their queue.
+   */
+  boolean isRestore(Chapter arrival) {
+    if (arrival.first().kind() != RecordKind.STORED) {
+      return false;
+    }
+    Chapter last = null;
+    Chapter lastHere = null;
+    boolean hasOneQueue = false;
+    for (Chapter chapter : chapters.subList(0, chapters.indexOf(arrival))) {
+      MessageRecord record = chapter.first();
+      if (record.kind().shape() == Shape.PUBLICATION) {
+        last = null;
+        lastHere = null;
+        hasOneQueue = record.amount() == 1;
+      } else if (beginsStay(record)) {
+        last = chapter;
+        lastHere = record.queueId() == arrival.first().queueId() ? chapter : lastHere;
+      }
+    }
+    Chapter former = hasOneQueue ? last : lastHere;
+    return former != null && former.endsInTrash();
   }
 
   /** Each node tells of its own omission. */

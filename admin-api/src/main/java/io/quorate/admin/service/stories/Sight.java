@@ -12,9 +12,7 @@ import io.quorate.raftqueue.api.records.MessageRecord;
 import io.quorate.raftqueue.api.records.RecordKind.Shape;
 import io.quorate.raftqueue.api.rights.AnswerPendingException;
 import io.quorate.raftqueue.api.stats.Client;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +24,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which chapters of a {@link Plot} a user may see. Those of a queue need the right to read
- * it. Rights end with their virtual host, so only administrators see what was in a deleted one.
+ * it. A forwarding can replace the routing key and the ids, so a reader learns only of the
+ * publication that has led to its queue. Rights end with their virtual host, so only administrators
+ * see what was in a deleted one.
  */
 final class Sight {
 
@@ -67,32 +67,22 @@ final class Sight {
     return done.thenApply(all -> withContext(plot, visible));
   }
 
-  /** Who may read a message in some queue may also know how it was published and answered. */
+  /** Who may read a message in some queue may also know how it came there, and the answers. */
   private List<Plot.Chapter> withContext(Plot plot, List<Plot.Chapter> visible) {
-    Set<Plot.Chapter> seen = new HashSet<>(visible);
-    Deque<Plot.Chapter> shown = new ArrayDeque<>();
-    boolean leadsToVisible = false;
-    for (int i = plot.chapters().size() - 1; i >= 0 && !seen.isEmpty(); i--) {
-      Plot.Chapter chapter = plot.chapters().get(i);
-      if (seen.contains(chapter) || isContext(chapter.first(), leadsToVisible)) {
-        shown.addFirst(chapter);
+    Set<Plot.Chapter> shown = new HashSet<>(visible);
+    for (Plot.Chapter chapter : visible) {
+      KnownQueue queue = queues.get(chapter.first().queueId());
+      if (queue != null && chapter.first().kind().shape() == Shape.ARRIVAL) {
+        plot.causeOf(chapter, queue.vhostId()).ifPresent(shown::add);
       }
-      leadsToVisible =
-          chapter.first().kind().shape() != Shape.PUBLICATION
-              && (leadsToVisible || seen.contains(chapter));
     }
-    return List.copyOf(shown);
+    return plot.chapters().stream()
+        .filter(one -> shown.contains(one) || (!shown.isEmpty() && isAboutAll(one.first())))
+        .toList();
   }
 
-  private boolean isContext(MessageRecord record, boolean leadsToVisible) {
-    Client client = record.client();
-    boolean mayEnter = client != null && permits(client.vhost(), client.vhostId(), access -> {});
-    return switch (record.kind()) {
-      case NOT_CONFIRMED, UNANSWERED, OMITTED -> true;
-      case PUBLISHED -> mayEnter;
-      case FORWARDED -> mayEnter && leadsToVisible;
-      default -> false;
-    };
+  private static boolean isAboutAll(MessageRecord record) {
+    return record.kind().shape() == Shape.ANSWER || record.kind().shape() == Shape.GAP;
   }
 
   private boolean sees(MessageRecord record) {
