@@ -70,7 +70,8 @@ class SameRulesTest {
           new Rule("pause", PROTOCOLS, Case::pausedQueueDeliversAfterItsResume),
           new Rule("stream: filter value and transformation", ALL, Case::streamTakesAnyMessage),
           new Rule("transformation: of any publisher", ALL, Case::anyMessageIsTransformed),
-          new Rule("transformation: for consumers only", ALL, Case::consumersGetTransformation));
+          new Rule("transformation: for consumers only", ALL, Case::consumersGetTransformation),
+          new Rule("transformation: a failed removal", PROTOCOLS, Case::failedRemovalIsWithheld));
 
   @TempDir static Path directory;
 
@@ -378,6 +379,13 @@ class SameRulesTest {
       String received = way.receive(guest, key);
       assertThat(received).contains("kept");
       assertThat(received.contains("secret")).isEqualTo(!PROTOCOLS.contains(way));
+    }
+
+    void failedRemovalIsWithheld() throws Exception {
+      declare(REMOVE_CARD);
+      put("{\"card\":\"secret\",}");
+      put(ORDER);
+      assertThat(way.receive(guest, key)).contains("kept").doesNotContain("secret");
     }
 
     // ---- steps
