@@ -24,7 +24,7 @@ def install(life: Life) -> None:
             "bind.host": server.address,
             "bridge.allow": ",".join(f"{rabbitmq.HOST}:{rabbitmq.PORTS[port]}" for port in ("management", "amqp", "mqtt")),
         }, has_cache=False)
-    servers[0].run(quote("install", "(umask 077 && /opt/quorate/bin/quorate cluster key > /etc/quorate/cluster.pem)"))
+    servers[0].run(quote("install", "/opt/quorate/bin/quorate cluster key /etc/quorate/cluster.pem"))
     for server in servers[1:]:
         packages.copy_key(servers[0], server)
     for server in servers:

@@ -2,7 +2,7 @@
 {{- $pods := dict "app.kubernetes.io/name" "quorate" "app.kubernetes.io/instance" $name }}
 {{- $image := required "image: expected the image of deploy/docker/build in a registry of yours" .Values.image }}
 {{- if eq (empty .Values.clusterKey) (empty .Values.clusterKeySecret) }}
-{{- fail "clusterKey, clusterKeySecret: expected one of both; 'quorate cluster key > cluster.pem' makes a key for --set-file clusterKey=cluster.pem" }}
+{{- fail "clusterKey, clusterKeySecret: expected one of both; 'quorate cluster key cluster.pem' makes a key for --set-file clusterKey=cluster.pem" }}
 {{- end }}
 {{- if and .Release.IsInstall (le (mul 2 (int .Values.replicas)) (int .Values.founders)) }}
 {{- fail (printf "replicas: a new cluster needs a majority of its %v founders: expected founders=%v" .Values.founders .Values.replicas) }}

@@ -120,9 +120,9 @@ run_java() {
       *-Xshare:* | *SharedArchiveFile=* | *SharedClassListFile=* | *DumpLoadedClassList=*) AOT_CACHE='' ;;
     esac
   fi
-  # A JVM that cannot use the cache starts without it, and would say so on the standard output.
+  # A JVM that cannot use the cache starts without it, and would say so on the standard output. A node says so in its log instead.
   if [ -s "$AOT_CACHE" ] && [ "$JAVA_VERSION_FOUND" -ge 25 ]; then
-    set -- "-XX:AOTCache=$AOT_CACHE" -Xlog:aot=off -Xlog:cds=off "$@"
+    set -- "-XX:AOTCache=$AOT_CACHE" "-Dquorate.aot.cache=$AOT_CACHE" -Xlog:aot=off -Xlog:cds=off "$@"
   elif [ -s "$AOT_CACHE" ]; then
     set -- "-XX:SharedArchiveFile=$AOT_CACHE" -Xlog:cds=off -Xlog:cds+dynamic=off "$@"
   fi

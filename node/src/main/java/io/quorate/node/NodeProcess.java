@@ -45,6 +45,8 @@ final class NodeProcess {
         ProcessHandle.current().pid());
     configuration.describe().forEach(line -> LOG.info("  {}", line));
     configuration.warnings().forEach(line -> LOG.warn("{}", line));
+    SecretFiles.warnings(configuration).forEach(line -> LOG.warn("{}", line));
+    warnOfUnusedCache();
     MemoryRelease.start();
     try {
       result = NodeAssembly.run(configuration, stop);
@@ -95,5 +97,16 @@ final class NodeProcess {
       context.stop();
     }
     Runtime.getRuntime().halt(code.number());
+  }
+
+  /** The start script turns off Java's own warning, which would break a log in JSON. */
+  private static void warnOfUnusedCache() {
+    String cache = System.getProperty("quorate.aot.cache");
+    if (cache != null && !System.getProperty("java.vm.info", "").contains("sharing")) {
+      LOG.warn(
+          "Java cannot use the AOT cache {}, so this node starts slowly. The usual causes are"
+              + " -XX:+UseZGC and a heap above 30 GiB, which QUORATE_HEAP can lower",
+          cache);
+    }
   }
 }

@@ -78,6 +78,7 @@ public final class QuorateNode {
     if (options.checkConfig) {
       configuration.describe().forEach(out::println);
       configuration.warnings().forEach(warning -> out.println("warning: " + warning));
+      SecretFiles.warnings(configuration).forEach(warning -> out.println("warning: " + warning));
       String advice = findUpgradeAdvice(configuration.get(NodeSettings.DATA_DIR));
       if (advice != null) {
         out.println("warning: " + advice);

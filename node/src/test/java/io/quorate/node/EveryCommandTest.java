@@ -454,6 +454,8 @@ class EveryCommandTest {
       } else if (word.endsWith(".json")) {
         words.add(
             file(example.contains("upstream") ? "{\"uri\": \"amqp://\"}" : "{\"queues\": []}"));
+      } else if (word.endsWith(".pem")) {
+        words.add(file(""));
       } else if (word.matches("/.+")) {
         words.add(Files.createTempDirectory(directory, "example").toString());
       } else {

@@ -1,5 +1,6 @@
 package io.quorate.node;
 
+import static java.time.ZoneOffset.UTC;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -29,6 +30,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -405,6 +412,54 @@ class NodeProcessTest {
     Process node = start(("--data-dir " + directory.resolve("data") + " " + arguments).split(" "));
     readUntil(node.inputReader(StandardCharsets.UTF_8), " is ready: ", new StringBuilder());
     return node;
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void theAuditFileIsLeftToItsOperator() throws Exception {
+    // Logback takes the day of its rotation from the time of the file.
+    Path audit = Files.writeString(directory.resolve("audit.log"), "earlier\n");
+    Files.setLastModifiedTime(audit, FileTime.from(Instant.now().minus(Duration.ofDays(2))));
+    Path old =
+        Files.createFile(
+            directory.resolve("audit.log." + LocalDate.now(UTC).minusDays(100) + ".0"));
+    int admin = FreePort.reserve();
+    startReady(
+        "--raft-port %s --admin-port %s --audit-file %s".formatted(freePort(), admin, audit));
+
+    CommandCalls.run(admin, "queue declare first", true);
+    NodeFixture.awaitAsserted(() -> assertThat(audit).content().contains("earlier", "first"));
+    assertThat(old).exists();
+
+    Files.write(audit, new byte[0]); // as copytruncate does
+    CommandCalls.run(admin, "queue declare second", true);
+    NodeFixture.awaitAsserted(() -> assertThat(audit).content().startsWith("{").contains("second"));
+
+    Files.move(audit, directory.resolve("audit.log.1"));
+    CommandCalls.run(admin, "queue declare third", true);
+    NodeFixture.awaitAsserted(() -> assertThat(audit).content().contains("third"));
+    assertThat(Files.getPosixFilePermissions(audit))
+        .doesNotContain(PosixFilePermission.OTHERS_READ);
+  }
+
+  @Test
+  void theStartNamesAnExposedSecretAndAnUnusedCache() throws Exception {
+    Path settings = Files.writeString(directory.resolve("quorate.conf"), "default.password = a");
+    for (Path open : List.of(directory, settings)) {
+      Files.setPosixFilePermissions(open, PosixFilePermissions.fromString("rwxr-xr-x"));
+    }
+    Process node =
+        start(
+            List.of("env", "JAVA_TOOL_OPTIONS=-Xshare:off -Dquorate.aot.cache=node.aot"),
+            "--config",
+            settings.toString(),
+            "--data-dir",
+            directory.resolve("data").toString(),
+            "--raft-port",
+            freePort());
+    StringBuilder output = new StringBuilder();
+    readUntil(node.inputReader(), "cannot use the AOT cache node.aot", output);
+    assertThat(output).contains("all users of this machine can read " + settings);
   }
 
   @Test

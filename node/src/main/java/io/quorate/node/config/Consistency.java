@@ -52,7 +52,7 @@ final class Consistency {
         && configuration.get(NodeSettings.CLUSTER_INSECURE).equals("false")) {
       problems.add(
           "cluster.key is not set, but other machines reach the Raft port: expected the file of"
-              + " 'quorate cluster key > cluster.pem', the same on every node, and"
+              + " 'quorate cluster key cluster.pem', the same on every node, and"
               + " QUORATE_CLUSTER_KEY=/path/to/cluster.pem or that setting. An Erlang cookie"
               + " does not replace it");
     }

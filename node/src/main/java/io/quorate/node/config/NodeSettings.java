@@ -265,7 +265,8 @@ public final class NodeSettings {
           ValueTypes.optionalPath(),
           "",
           "File for the audit log, which records refused logins, refused operations and "
-              + "administrative changes. If it is empty, these lines go to the node's log.");
+              + "administrative changes. If it is empty, these lines go to the node's log. The node "
+              + "only appends to the file, so rotate it with a tool such as logrotate.");
   public static final Setting<Duration> STOP_TIMEOUT =
       GROUP.declare(
           "stop.timeout",

@@ -52,6 +52,7 @@ public final class NodeLogging {
     }
     System.setProperty("quorate.log.level", level);
     if (!file.isEmpty()) {
+      warnUnlessRollable(Path.of(file).toAbsolutePath());
       System.setProperty("quorate.log.file", Path.of(file).toAbsolutePath().toString());
       System.setProperty("quorate.log.to", "file");
     }
@@ -71,24 +72,25 @@ public final class NodeLogging {
     }
   }
 
-  /** Logback would go on without the file. It needs the directory too, to roll the file over. */
-  static void requireWritable(String setting, String file) throws StartException {
+  /** A device, or a link such as /dev/stdout, is in a directory that the node need not write to. */
+  private static void warnUnlessRollable(Path file) {
+    Path directory = Objects.requireNonNullElse(file.getParent(), file);
+    if (Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS) && !Files.isWritable(directory)) {
+      System.err.println(
+          "quorate-node: log.file %s cannot be rolled over: its directory is not writable"
+              .formatted(file));
+    }
+  }
+
+  /** Logback would go on without the file. */
+  private static void requireWritable(String setting, String file) throws StartException {
     if (file.isEmpty()) {
       return;
     }
     try {
-      Path path = Path.of(file).toAbsolutePath();
-      Path directory = Objects.requireNonNullElse(path.getParent(), path);
-      if (!Files.isDirectory(directory)) {
-        Files.createDirectories(directory);
-      }
+      Path path = Path.of(file);
+      FollowedFile.create(path);
       Files.newOutputStream(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND).close();
-      // a device or a link such as /dev/stdout is in a directory that the node need not write to
-      if (Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS) && !Files.isWritable(directory)) {
-        System.err.println(
-            "quorate-node: %s %s cannot be rolled over: its directory is not writable"
-                .formatted(setting, file));
-      }
     } catch (IOException | InvalidPathException e) {
       String reason = e instanceof IOException io ? StartFailures.describe(io) : e.getMessage();
       throw new StartException(

@@ -100,7 +100,8 @@ class RabbitMqClusterTest {
     environment.putAll(Map.of("RABBITMQ_ERLANG_COOKIE", "secret", "HOSTNAME", "b"));
     assertThat(load().clusterNodes()).hasSize(1);
     write(BACKEND + "classic", NODES + "1 = rabbit@a", NODES + "2 = rabbit@b");
-    assertThat(refusal()).contains("quorate cluster key >", "QUORATE_CLUSTER_KEY=", "cookie");
+    assertThat(refusal())
+        .contains("quorate cluster key cluster.pem", "QUORATE_CLUSTER_KEY=", "cookie");
     environment.put("QUORATE_CLUSTER_KEY", "cluster.pem");
     assertThat(load().thisNode()).hasToString("2@b:6671");
   }

@@ -21,7 +21,7 @@ final class RabbitMqCluster {
   private static final String SIZE = "cluster_formation.target_cluster_size_hint";
   private static final String IF_ALONE = "If this is the only node, set:\n    " + SIZE + " = 1";
   private static final String KEY =
-      "\n  Run 'quorate cluster key > cluster.pem' once, and give each node that file and the"
+      "\n  Run 'quorate cluster key cluster.pem' once, and let each node read that file. Set the"
           + " variable:\n    QUORATE_CLUSTER_KEY=/etc/rabbitmq/cluster.pem";
   private static final int USUAL_SIZE = 3;
 

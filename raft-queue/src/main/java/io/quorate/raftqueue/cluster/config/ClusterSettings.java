@@ -23,7 +23,7 @@ public final class ClusterSettings {
           "",
           "File with the key that nodes use to recognise each other and to encrypt their "
               + "traffic. It must be the same on every node, and is required if other machines "
-              + "can reach the Raft port. Create it with: quorate cluster key > cluster.pem");
+              + "can reach the Raft port. Create it with: quorate cluster key cluster.pem");
 
   public static final Setting<String> DISPLAY_NAME =
       GROUP.declare(

@@ -1,6 +1,7 @@
 package io.quorate.admin.cli.cluster;
 
 import com.google.gson.JsonObject;
+import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
@@ -9,6 +10,7 @@ import io.quorate.admin.cli.backup.BackupDirectory;
 import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.client.AdminException;
 import io.quorate.admin.cli.command.CommandGroup;
+import io.quorate.admin.cli.command.PrivateFile;
 import io.quorate.admin.cli.text.Durations;
 import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.cli.text.Words;
@@ -27,9 +29,11 @@ import io.quorate.admin.v1.RecoverResponse;
 import io.quorate.admin.v1.UpgradeRequest;
 import io.quorate.admin.v1.UpgradeResponse;
 import io.quorate.raftqueue.system.PlainText;
+import io.quorate.raftqueue.system.TextFile;
 import io.quorate.raftqueue.tls.ClusterKey;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -338,13 +342,32 @@ public final class ClusterCommand extends CommandGroup {
   @Command(
       name = "key",
       description = {
-        "Print a new key for a cluster. Every node needs the same file, as cluster.key.",
-        "Example: quorate cluster key > cluster.pem"
+        "Write a new key for a cluster to a file that only you can read.",
+        "Every node needs the same file, as cluster.key.",
+        "Example: quorate cluster key cluster.pem"
       })
-  void key() {
+  void key(
+      @Parameters(
+              paramLabel = "FILE",
+              arity = "0..1",
+              description = "Must be new or empty. Default, or -: the standard output.")
+          @Nullable Path file) {
     refuseJson("a PEM file");
-    PrintWriter out = spec.commandLine().getOut();
-    out.print(ClusterKey.create());
-    out.flush();
+    if (file == null || List.of("-", "/dev/stdout").contains(file.toString())) {
+      PrintWriter out = spec.commandLine().getOut();
+      out.print(ClusterKey.create());
+      out.flush();
+      return;
+    }
+    try {
+      if (Files.isRegularFile(file) && Files.size(file) > 0) {
+        throw AdminException.failed(
+            "%s exists, and may be the key of a cluster: expected a new file".formatted(file));
+      }
+      PrivateFile.write(ByteString.copyFromUtf8(ClusterKey.create()), file);
+    } catch (IOException e) {
+      throw AdminException.failed(
+          "cannot write the key to %s: %s".formatted(file, TextFile.reason(e)));
+    }
   }
 }
