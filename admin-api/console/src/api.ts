@@ -234,7 +234,7 @@ export interface ClusterHealth {
   disks?: { node: number; seconds_until_full?: number; queues: { vhost: string; name: string; bytes: number; bytes_per_second: number }[] }[]
   nodes_to_lose: number
   nodes: { id: number; name: string; reachable: boolean; state: string; version: string }[]
-  groups: { id: number; leader?: number; term: number; commit_index: number; replicas: { node: number; reachable: boolean; behind?: number }[] }[]
+  groups: { id: number; leader?: number; term?: number; commit_index?: number; replicas: { node: number; reachable: boolean; behind?: number }[] }[]
 }
 
 export interface Me {

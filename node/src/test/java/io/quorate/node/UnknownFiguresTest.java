@@ -3,6 +3,7 @@ package io.quorate.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -21,10 +22,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,9 +40,10 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("admin")
 @Timeout(180)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class UnknownFiguresTest {
 
-  private static final String SAMPLES = "?lengths_age=60&lengths_incr=5";
+  private static final String SAMPLES = "?lengths_age=600&lengths_incr=5";
 
   @TempDir static Path directory;
 
@@ -47,7 +54,7 @@ class UnknownFiguresTest {
 
   @BeforeAll
   static void start() throws Exception {
-    nodes = TestNodes.start(directory, 3, Map.of("replication", "1"));
+    nodes = TestNodes.start(directory, 3, Map.of("replication", "1", "metrics.interval", "200ms"));
     api = new ApiCalls(nodes.api(1), "guest:guest");
     commands = new CommandCalls(nodes.node(1));
     api.succeed("PUT", "vhosts/whole", "");
@@ -180,6 +187,72 @@ class UnknownFiguresTest {
         .as("%s", out)
         .isZero();
     return out.toString();
+  }
+
+  @Test
+  void aShardWithoutAReachableReplicaHasNoTermAndNoCommitIndex() {
+    assertThat(commands.succeed("shard list")).contains(silentShard + " none - - ");
+  }
+
+  @Test
+  void aShovelThatNoNodeRunsHasNoCounts() throws Exception {
+    api.succeed(
+        "PUT",
+        "parameters/shovel/%2F/idle",
+        "{'value': {'src-uri': 'amqp://', 'src-queue': 'silent', 'dest-uri': 'amqp://', 'dest-queue': 'known'}}");
+    try {
+      Polling.await(() -> api.succeed("GET", "shovels", "").contains("idle"));
+      assertThat(api.succeed("GET", "shovels", ""))
+          .doesNotContain("\"node\"", "forwarded", "unroutable", "pending", "remaining");
+      assertThat(commands.fail("bridge list --output json"))
+          .contains("\"forwarded\": null", "\"pending\": null", "\"unroutable\": null");
+    } finally {
+      api.succeed("DELETE", "parameters/shovel/%2F/idle", "");
+    }
+  }
+
+  @Test
+  void theMetricsHaveNoSeriesForWhatIsUnknown() throws Exception {
+    ApiCalls pages =
+        new ApiCalls("http://127.0.0.1:%d/".formatted(nodes.node(1).httpPort()), "guest:guest");
+    Polling.await(
+        () -> {
+          String page = pages.succeed("GET", "metrics", "");
+          return page.contains("quorate_vhost_max_bytes{")
+              && page.contains("queue=\"known\"")
+              && !page.contains("quorate_vhost_used_bytes{")
+              && !page.contains("queue=\"silent\"");
+        });
+    assertThat(pages.succeed("GET", "metrics/per-object", ""))
+        .contains("queue=\"known\"")
+        .doesNotContain("queue=\"silent\"");
+  }
+
+  @Test
+  @Order(Integer.MAX_VALUE)
+  void theHistoryHasAGapAndNoDipWhenTheFiguresReturn() throws Exception {
+    long step = 5_000;
+    long unknownMs = System.currentTimeMillis() / step * step + step;
+    Polling.await(() -> samples("message_stats.publish_details").containsKey(unknownMs));
+    nodes.startAgain(3);
+    Polling.await(() -> samples("queue_totals.messages_details").ceilingKey(unknownMs) != null);
+
+    assertThat(samples("queue_totals.messages_details").tailMap(unknownMs))
+        .doesNotContainKey(unknownMs)
+        .allSatisfy((time, messages) -> assertThat(messages).isEqualTo(3));
+  }
+
+  /** Of a figure of the overview, by their time. */
+  private static NavigableMap<Long, Long> samples(String figure) throws Exception {
+    JsonObject overview = api.get("overview" + SAMPLES + "&msg_rates_age=600&msg_rates_incr=5");
+    NavigableMap<Long, Long> samples = new TreeMap<>();
+    if (Json.at(overview, figure + ".samples") instanceof JsonArray all) {
+      all.asList().stream()
+          .map(JsonElement::getAsJsonObject)
+          .forEach(
+              one -> samples.put(one.get("timestamp").getAsLong(), one.get("sample").getAsLong()));
+    }
+    return samples;
   }
 
   @Test

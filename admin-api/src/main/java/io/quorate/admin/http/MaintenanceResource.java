@@ -43,8 +43,8 @@ record MaintenanceResource(Services services) implements Routes.Resource {
   record GroupHealth(
       int id,
       @Nullable Integer leader,
-      long term,
-      long commitIndex,
+      @Nullable Long term,
+      @Nullable Long commitIndex,
       List<ReplicaHealth> replicas) {}
 
   /**
@@ -122,7 +122,11 @@ record MaintenanceResource(Services services) implements Routes.Resource {
     }
     Integer leader = group.hasLeader() ? group.getLeader() : null;
     return new GroupHealth(
-        group.getId(), leader, group.getTerm(), group.getCommitIndex(), replicas);
+        group.getId(),
+        leader,
+        group.hasTerm() ? group.getTerm() : null,
+        group.hasCommitIndex() ? group.getCommitIndex() : null,
+        replicas);
   }
 
   private CompletableFuture<SetNodeStateResponse> setNodeState(Call call) {

@@ -75,7 +75,7 @@ record QueueResource(Services services, History history, BulkyCalls lists)
     private static Map<String, Integer> readers(QueueView stream, List<ConsumerView> consumers) {
       Map<String, Integer> readers = new TreeMap<>();
       if (stream.replicas() != null) {
-        stream.replicas().members().forEach(node -> readers.put(node, 0));
+        stream.replicas().online().forEach(node -> readers.put(node, 0));
       }
       consumers.forEach(one -> readers.merge(one.channelDetails().node(), 1, Integer::sum));
       return readers;

@@ -84,11 +84,12 @@ public final class GroupViews {
             .collect(
                 Collectors.toMap(
                     ClusterStatus.Replica::node, Function.identity(), (first, second) -> first));
-    Shard.Builder shard =
-        Shard.newBuilder()
-            .setId(group.id())
-            .setTerm(max(group.term(), replies, ClusterStatus.Replica::term))
-            .setCommitIndex(max(group.commitIndex(), replies, ClusterStatus.Replica::commitIndex));
+    Shard.Builder shard = Shard.newBuilder().setId(group.id());
+    if (!replies.isEmpty()) {
+      shard
+          .setTerm(max(group.term(), replies, ClusterStatus.Replica::term))
+          .setCommitIndex(max(group.commitIndex(), replies, ClusterStatus.Replica::commitIndex));
+    }
     leader(group, byNode).ifPresent(shard::setLeader);
     group.members().stream()
         .sorted()

@@ -100,8 +100,8 @@ public final class ShardCommand extends CommandGroup {
     return new Table<>(shards)
         .right("SHARD", shard -> name(shard.getId()))
         .right("LEADER", shard -> shard.hasLeader() ? shard.getLeader() : "none")
-        .right("TERM", Shard::getTerm)
-        .right("COMMIT", Shard::getCommitIndex)
+        .right("TERM", shard -> shard.hasTerm() ? shard.getTerm() : "-")
+        .right("COMMIT", shard -> shard.hasCommitIndex() ? shard.getCommitIndex() : "-")
         .left("REPLICAS", ShardCommand::progress);
   }
 
