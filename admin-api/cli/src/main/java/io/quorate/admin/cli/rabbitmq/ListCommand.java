@@ -133,7 +133,9 @@ record ListCommand(String kind, boolean isOfVhost, String usual, String others) 
     String query =
         columns.stream()
             .map(column -> FIELDS.getOrDefault(column, column))
-            .collect(Collectors.joining(",", "?all=true&columns=state,node,", ""));
+            .collect(
+                Collectors.joining(
+                    ",", "?columns=state,node,", kind.equals("feature-flags") ? "&all=true" : ""));
     List<JsonObject> rows = call.api().list((isOfVhost ? path(kind, vhost) : kind) + query);
     boolean wantsDown = call.line().has("--offline");
     if (wantsDown != call.line().has("--online")) {
