@@ -59,6 +59,15 @@ class ConfigurationTest {
     assertThat(AmqpSettings.FRAME_MAX.flagName()).isEqualTo("--amqp-frame-max");
   }
 
+  @ParameterizedTest
+  @CsvSource({"data.dir", "log.file", "audit.file", "cluster.restore", "definitions.file"})
+  void aUrlIsNoPath(String setting) throws Exception {
+    assertThat(problems(null, Map.of(), Map.of(setting, "s3://bucket/monday")))
+        .singleElement()
+        .asString()
+        .contains(setting, "a URL (s3://); expected a path on this machine");
+  }
+
   @Test
   void unknownSettingNamesTheNearest() throws Exception {
     assertThat(problems(file("amqp.prot = 5672"), Map.of(), Map.of()))

@@ -235,6 +235,9 @@ public final class UserCommand extends CommandGroup {
                   "Changes only the routing keys of this topic exchange, by --write and --read.")
           @Nullable String topic,
       @Option(names = "--plan", description = Words.PLAN) boolean plan) {
+    if (topic != null && configure != null) {
+      throw invalid("expected either --topic or --configure");
+    }
     SetPermissionsRequest.Builder request =
         SetPermissionsRequest.newBuilder().setUser(name).setVhost(vhost).setPlan(plan);
     String other = configure == null && write == null && read == null ? ".*" : "";
