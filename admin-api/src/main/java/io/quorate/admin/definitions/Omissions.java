@@ -31,6 +31,7 @@ final class Omissions {
   private final ImportReport report;
   private final Set<Resource> resources;
   private final Set<Resource> declared = new HashSet<>();
+  private final Set<Resource> reportedAsLacking = new HashSet<>();
   private final boolean isExport;
   private final List<Definition> policies = new ArrayList<>();
 
@@ -149,11 +150,17 @@ final class Omissions {
 
   private void checkFallbacks(Definition definition, String vhost, Map<String, Object> settings) {
     for (String key : FALLBACKS) {
-      if (settings.get(key) instanceof String exchange
-          && resources.contains(new Resource(vhost, false, exchange))
-          && catalog.exchange(vhost, exchange) == null) {
+      if (!(settings.get(key) instanceof String exchange) || exchange.isEmpty()) {
+        continue;
+      }
+      Resource fallback = new Resource(vhost, false, exchange);
+      if (resources.contains(fallback) && catalog.exchange(vhost, exchange) == null) {
         report.addNeeded(
             "exchange '%s' cannot be left out: it is the %s of %s"
+                .formatted(exchange, key, definition.name()));
+      } else if (isExport && isUnknown(fallback) && reportedAsLacking.add(fallback)) {
+        report.addWarning(
+            "the file lacks exchange '%s', which is the %s of %s; some releases of RabbitMQ leave internal exchanges out of their exports"
                 .formatted(exchange, key, definition.name()));
       }
     }

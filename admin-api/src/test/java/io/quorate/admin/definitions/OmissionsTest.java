@@ -47,6 +47,29 @@ class OmissionsTest {
   }
 
   @Test
+  void anExportThatLacksAnInternalExchangeSaysSoOnce() {
+    String queue = "{'vhost': '/', 'name': '%s', 'arguments': {'x-dead-letter-exchange': '%s'}}";
+    String queues =
+        String.join(
+            ", ",
+            queue.formatted("a", "internal"),
+            queue.formatted("b", "internal"),
+            queue.formatted("c", "dead"),
+            queue.formatted("d", ""));
+
+    ImportReport report =
+        read(
+            "'rabbitmq_version': '4.2.9', 'queues': [%s], 'exchanges': [{'vhost': '/', 'name': 'dead', 'type': 'fanout'}]"
+                .formatted(queues),
+            false);
+
+    assertThat(report.warnings())
+        .singleElement()
+        .asString()
+        .contains("lacks exchange 'internal'", "x-dead-letter-exchange of queue 'a'");
+  }
+
+  @Test
   void aPolicyForFederationKeepsItsPlace() {
     String key = "federation-upstream-set";
 
