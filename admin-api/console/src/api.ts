@@ -16,9 +16,10 @@ export function whenLoggedOut(action: () => void) {
 
 /** A body that is a text is sent as it is. */
 export async function call<T = unknown>(method: string, path: string, body?: unknown, headers: Record<string, string> = {}): Promise<T> {
-  const { text } = await send(method, path, body, headers)
-  return (text ? JSON.parse(text) : undefined) as T
+  return parse<T>((await send(method, path, body, headers)).text)
 }
+
+const parse = <T>(text: string) => (text ? JSON.parse(text) : undefined) as T
 
 async function send(method: string, path: string, body: unknown, headers: Record<string, string>) {
   let reply: Response
@@ -34,7 +35,8 @@ async function send(method: string, path: string, body: unknown, headers: Record
   const text = await reply.text()
   if (reply.ok) {
     // the header begins with the number of its warnings
-    return { text, warning: reply.headers.get('Quorate-Warnings')?.replace(/^\d+; /, '') }
+    const warning = reply.headers.get('Quorate-Warnings')?.replace(/^\d+; /, '')
+    return { text, warning, missing: reply.headers.get('Quorate-Incomplete')?.split(', ') ?? [] }
   }
   // a proxy in front of the node has its own error pages
   const json = text && reply.headers.get('Content-Type')?.includes('json') ? JSON.parse(text) : undefined
@@ -120,6 +122,22 @@ export function repeat(action: (isOver: () => boolean) => Promise<void>, everyMs
   return { run, end }
 }
 
+/** The nodes and shards that the figures on the screen lack, by what has asked for them. */
+const gaps = new Map<object, string[]>()
+let onGaps = (_missing: string[]) => {}
+
+function noteGaps(asker: object, missing: string[]) {
+  missing.length > 0 ? gaps.set(asker, missing) : gaps.delete(asker)
+  onGaps([...new Set([...gaps.values()].flat())].sort())
+}
+
+/** Such as "node 3, shard 1"; empty while all figures on the screen are whole. For one component. */
+export function useMissing() {
+  const [missing, setMissing] = useState('')
+  onGaps = (all) => setMissing(all.join(', '))
+  return missing
+}
+
 export interface Figures<T> {
   value?: T
   error?: ApiError
@@ -144,8 +162,11 @@ export function useFigures<T>(address: string | null, everyMs = 5000, subject = 
     }
     const { run, end } = repeat(async (isOver) => {
       try {
-        const value = await get<T>(address)
-        isOver() || setState({ subject, value })
+        const { text, missing } = await send('GET', address, undefined, {})
+        if (!isOver()) {
+          setState({ subject, value: parse<T>(text) })
+          noteGaps(asked, missing)
+        }
       } catch (error) {
         isOver() || setState((old) => ({ subject, value: old.subject === subject ? old.value : undefined, error: error as ApiError }))
       }
@@ -153,6 +174,7 @@ export function useFigures<T>(address: string | null, everyMs = 5000, subject = 
     refresh.current = run
     return end
   }, [address, everyMs])
+  useEffect(() => () => noteGaps(asked, []), [subject])
   const isCurrent = state.subject === subject
   return { value: isCurrent ? state.value : undefined, error: isCurrent ? state.error : undefined, refresh: () => refresh.current() }
 }

@@ -33,7 +33,6 @@ interface Uses {
   flows: Flow[]
   has_more: boolean
   unroutable: Unroutable[]
-  silent_nodes: number[]
 }
 
 const isPublished = (flow: Flow) => flow.queue === undefined
@@ -66,12 +65,10 @@ function Flows({ title, flows, columns }: { title: string; flows?: Flow[]; colum
 /** Asks all nodes, and says which of them have not answered. */
 function useUses(subject: string) {
   const { value, error } = useFigures<Uses>(`quorate/v1/${subject}/flows`)
-  const silent = value?.silent_nodes ?? []
   const problems = (
     <>
       <Problem error={error} />
       {value?.has_more && <p class="quiet">Only the busiest rows of each node are shown.</p>}
-      {silent.length > 0 && <p class="warning">Clients may be missing, because these nodes have not answered: {silent.join(', ')}.</p>}
     </>
   )
   return { uses: value, problems }

@@ -1,6 +1,6 @@
 import { render } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { ApiError, type Me, get, hasTag, whenLoggedOut } from './api'
+import { ApiError, type Me, get, hasTag, useMissing, whenLoggedOut } from './api'
 import { Access } from './access'
 import { Bridges } from './bridges'
 import { Cluster } from './cluster'
@@ -72,6 +72,11 @@ function Screen({ names, me }: { names: string[]; me: Me }) {
   }
 }
 
+function Incomplete() {
+  const missing = useMissing()
+  return missing ? <p class="warning">This page is incomplete, because there was no reply from {missing}.</p> : null
+}
+
 function App() {
   const [me, setMe] = useState<Me | null>()
   const [problem, setProblem] = useState<Error>()
@@ -125,6 +130,7 @@ function App() {
       </nav>
       <main id="main" tabIndex={-1}>
         <UndoBar />
+        <Incomplete />
         <Screen names={names} me={me} />
       </main>
     </>

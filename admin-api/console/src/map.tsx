@@ -28,7 +28,6 @@ interface Reply {
   places: Place[]
   routes: Route[]
   hidden_places: number
-  silent_nodes: number[]
 }
 
 const ROUTE_NAMES: Record<string, string> = { dead_letter: 'dead letters', alternate: 'unroutable' }
@@ -124,7 +123,6 @@ export function FlowMap() {
         </form>
       </div>
       <Problem error={error} />
-      {map && map.silent_nodes.length > 0 && <p class="warning">Clients and rates may be missing, because these nodes have not answered: {map.silent_nodes.join(', ')}.</p>}
       {map && !kind && map.hidden_places > 0 && <p class="quiet">The busiest parts are shown. {count(map.hidden_places)} further exchanges, queues and bridges are left out.</p>}
       {map?.places.length === 0 && <p class="empty">The virtual host has no queues or exchanges of its own yet.</p>}
       {map && map.places.length > 0 && (

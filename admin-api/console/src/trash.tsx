@@ -154,7 +154,7 @@ function Name({ entry }: { entry: Entry }) {
 
 /** What purges, deletions and the broker have removed. */
 export function Trash() {
-  const trash = useFigures<{ entries: Entry[]; silent_shards: number[] }>(TRASH)
+  const trash = useFigures<{ entries: Entry[] }>(TRASH)
   const [filter, setFilter] = useState('')
   const [restored, setRestored] = useState<Entry>()
   const [dropped, setDropped] = useState<Entry>()
@@ -165,14 +165,12 @@ export function Trash() {
     setDropped(undefined)
     trash.refresh()
   }
-  const silent = trash.value?.silent_shards ?? []
   return (
     <>
       <header><h1>Trash</h1></header>
       <Text label="Filter by name" value={filter} onValue={setFilter} />
       <Problem error={trash.error} />
       {warning && <p class="problem" role="alert">{warning}</p>}
-      {silent.length > 0 && <p class="problem">Entries may be missing, because these shards have not answered: {silent.join(', ')}.</p>}
       <Table<Entry>
         label="Trash"
         items={trash.value?.entries.filter((one) => one.name.includes(filter))}

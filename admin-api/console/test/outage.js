@@ -29,6 +29,7 @@ assert.deepEqual((await catalog.allInnerTexts()).slice(2).map((cell) => cell ===
 await check('outage-cluster', screens)
 
 await open('Connections')
+await text('This page is incomplete, because there was no reply from node 3.')
 await page.getByRole('link', { name: '<b>billing' }).press('Enter')
 await page.getByRole('table', { name: 'Channels' }).waitFor()
 await check('outage-connection', screens)
