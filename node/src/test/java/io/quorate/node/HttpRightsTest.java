@@ -323,7 +323,7 @@ class HttpRightsTest {
             operation, callers.submit(() -> api.send(operation.method(), url, body(operation))));
       }
 
-      int shown = 0;
+      List<String> shown = new ArrayList<>();
       for (Operation operation : replies.keySet()) {
         HttpResponse<String> reply = replies.get(operation).get();
         assertThat(reply.body()).as("%s", operation).doesNotContain(secret);
@@ -331,9 +331,18 @@ class HttpRightsTest {
         if ((operation.isChange() && !isLogin) || operation.tag().equals("administrator")) {
           assertThat(reply.statusCode()).as("%s", operation).isEqualTo(503);
         }
-        shown += reply.statusCode() == 200 ? 1 : 0;
+        if (reply.statusCode() == 200 && !isLogin) {
+          shown.add(operation.path());
+        }
       }
-      assertThat(shown).as("the replies that serve a diagnosis").isGreaterThan(30);
+      assertThat(shown)
+          .as("only the status, and nothing with names")
+          .contains("/overview", "/nodes", "/quorate/v1/cluster", "/whoami")
+          .allMatch(
+              path ->
+                  path.matches(
+                      "/(overview|whoami|cluster-name|quorate/v1/cluster|extensions|feature-flags"
+                          + "|(nodes|auth/attempts|health|aliveness-test|deprecated-features).*)"));
     } finally {
       callers.shutdownNow();
     }

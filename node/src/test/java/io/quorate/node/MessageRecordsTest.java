@@ -145,10 +145,13 @@ class MessageRecordsTest extends NodeFixture {
 
       awaitAsserted(
           () ->
-              assertThat(new CommandCalls(nodes.node(2)).succeed("message find --queue orders"))
+              assertThat(new CommandCalls(nodes.node(2)).fail("message find --queue orders"))
                   .contains(
-                      "stored in queue 'orders'", "purged from queue 'orders'",
-                      "Note: its publication is not recorded", "Gap: node 1 has not answered"));
+                      "stored in queue 'orders'",
+                      "purged from queue 'orders'",
+                      "Note: its publication is not recorded",
+                      "Gap: node 1 has not answered",
+                      "the answer is incomplete"));
     }
   }
 }

@@ -18,7 +18,7 @@ class NodeWithoutMajorityTest {
       "{\"pattern\": \"orders\", \"definition\": {\"message-ttl\": 86400000}}";
 
   @Test
-  void usersCanDiagnoseItAndOnlyTheOperatorCanChangeIt(@TempDir Path directory) throws Exception {
+  void usersGetItsStatusAndOnlyTheOperatorGetsMore(@TempDir Path directory) throws Exception {
     // Each refusal takes this time.
     try (TestNodes nodes = TestNodes.start(directory, 2, Map.of("request.timeout", "500ms"))) {
       ApiCalls api = new ApiCalls(nodes.api(1), "guest:guest");
@@ -40,15 +40,27 @@ class NodeWithoutMajorityTest {
       String quarantine = "queue quarantine 7 --shard 99";
       assertThat(quorate.fail(quarantine)).contains("catalog");
 
-      for (String path : List.of("whoami", "nodes", "connections", "queues")) {
+      for (String path : List.of("whoami", "nodes", "overview", "health/checks/local-alarms")) {
         assertThat(api.status("GET", path)).as(path).isEqualTo(200);
       }
-      assertThat(quorate.succeed("vhost list")).contains("/");
-      assertThat(quorate.succeed("exchange list --vhost /")).contains("amq.topic");
-      assertThat(quorate.succeed("policy list")).contains("keep-a-day");
-      assertThat(quorate.succeed("binding list")).contains("orders");
-      assertThat(quorate.fail(quarantine + " --key " + directory.resolve("node-1/operator.key")))
-          .contains("shard 99 does not exist");
+      assertThat(quorate.succeed("shard list")).contains("catalog");
+      assertThat(api.send("GET", "queues", "").body()).contains("reaches no majority");
+      String key = " --key " + nodes.operatorKey(1);
+      Map.of(
+              "vhost list",
+              "/",
+              "exchange list --vhost /",
+              "amq.topic",
+              "policy list",
+              "keep-a-day",
+              "binding list",
+              "orders")
+          .forEach(
+              (list, name) -> {
+                assertThat(quorate.fail(list)).contains("--key").doesNotContain(name);
+                assertThat(quorate.succeed(list + key)).contains(name);
+              });
+      assertThat(quorate.fail(quarantine + key)).contains("shard 99 does not exist");
     }
   }
 }

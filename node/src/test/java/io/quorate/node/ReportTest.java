@@ -20,9 +20,14 @@ class ReportTest {
 
   /** Runs {@code quorate report}, and returns the texts of its files. */
   static Map<String, String> collect(int adminPort, Path data) throws IOException {
+    return collect(adminPort, data, true);
+  }
+
+  private static Map<String, String> collect(int adminPort, Path data, boolean isWhole)
+      throws IOException {
     Path file = data.resolveSibling("report.zip");
     CommandCalls.run(
-        adminPort, "report " + file + " --key " + data.resolve(NodeAssembly.OPERATOR_KEY), true);
+        adminPort, "report " + file + " --key " + data.resolve(NodeAssembly.OPERATOR_KEY), isWhole);
     Map<String, String> texts = new HashMap<>();
     try (ZipFile zip = new ZipFile(file.toFile())) {
       for (ZipEntry entry : zip.stream().toList()) {
@@ -39,7 +44,8 @@ class ReportTest {
       Map<String, String> whole = collect(nodes.node(1).adminPort(), directory.resolve("node-1"));
       nodes.node(2).close();
       nodes.node(3).close();
-      Map<String, String> alone = collect(nodes.node(1).adminPort(), directory.resolve("node-1"));
+      Map<String, String> alone =
+          collect(nodes.node(1).adminPort(), directory.resolve("node-1"), false);
 
       assertThat(whole).hasSize(3 + 3 * 5);
       assertThat(whole.get("node-3/settings.txt")).contains("node.id = 3");

@@ -568,7 +568,12 @@ class QuorateTest {
             Node 2 has not answered, so its clients are missing.
             Node 3 has not answered, so its clients are missing.
             """);
-    assertThat(cluster.quorate("queue", "show", "orders.paid", "--vhost", "shop").code()).isZero();
+    Result other = cluster.quorate("queue", "show", "orders.paid", "--vhost", "shop");
+    assertThat(other.out()).contains("orders.paid");
+    assertThat(other.code()).isEqualTo(4);
+    assertThat(other.err())
+        .isEqualTo(
+            "quorate: the answer is incomplete, because there was no reply from node 1, node 2, node 3\n");
   }
 
   @Test

@@ -48,25 +48,30 @@ final class BridgeServiceImpl implements Methods.Service {
   private CompletableFuture<ListBridgesResponse> listBridges(
       ListBridgesRequest request, Call call) {
     Right.requireVisible(call.user(), request.getVhost());
+    Predicate<Bridges.Status> isChosen =
+        one ->
+            isOfVhost(request, one.vhost())
+                && (request.getName().isEmpty()
+                    || BridgeOperations.isOf(one, request.getComponent(), request.getName()));
     return bridges
-        .status(call.user(), call.gathering())
+        .status(call.user(), isChosen, call.gathering())
         .thenApplyAsync(all -> list(call.user(), request, all), services.executor());
+  }
+
+  private static boolean isOfVhost(ListBridgesRequest request, String vhost) {
+    return request.getVhost().isEmpty() || vhost.equals(request.getVhost());
   }
 
   private ListBridgesResponse list(
       UserDefinition user, ListBridgesRequest request, List<Bridges.Status> all) {
-    Predicate<String> isVhost =
-        vhost -> request.getVhost().isEmpty() || vhost.equals(request.getVhost());
+
     String component = request.getComponent();
     String name = request.getName();
     ListBridgesResponse.Builder response = ListBridgesResponse.newBuilder();
-    all.stream()
-        .filter(one -> isVhost.test(one.vhost()))
-        .filter(one -> name.isEmpty() || BridgeOperations.isOf(one, component, name))
-        .forEach(one -> response.addBridges(toMessage(one)));
+    all.forEach(one -> response.addBridges(toMessage(one)));
     if (Right.POLICYMAKER.isOf(user)) {
       bridges.parameters(user).stream()
-          .filter(one -> isVhost.test(one.vhost()))
+          .filter(one -> isOfVhost(request, one.vhost()))
           .filter(
               one ->
                   name.isEmpty() || (one.component().equals(component) && one.name().equals(name)))

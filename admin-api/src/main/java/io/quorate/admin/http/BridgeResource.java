@@ -167,13 +167,14 @@ record BridgeResource(Services services) implements Routes.Resource {
   private CompletableFuture<List<Status>> status(Call call, String kind) {
     return services
         .bridges()
-        .status(call.user(), call.gathering())
-        .thenApply(
-            all ->
-                all.stream()
-                    .filter(one -> one.kind().equals(kind) && call.matches("vhost", one.vhost()))
-                    .filter(one -> call.matches("name", one.name()) && call.matches("id", id(one)))
-                    .toList());
+        .status(
+            call.user(),
+            one ->
+                one.kind().equals(kind)
+                    && call.matches("vhost", one.vhost())
+                    && call.matches("name", one.name())
+                    && call.matches("id", id(one)),
+            call.gathering());
   }
 
   private static <T> T first(List<T> found, String kind) {

@@ -118,7 +118,7 @@ record NodeResource(Services services) implements Routes.Resource {
             all -> {
               NodeUsage usage = all.get(id);
               if (usage == null) {
-                throw HttpError.notFound("node " + call.path("node") + " is unreachable");
+                throw HttpError.unavailable("node " + call.path("node") + " is unreachable");
               }
               return usage;
             });

@@ -21,6 +21,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -143,14 +145,26 @@ public final class BridgeOperations {
   // ---- bridges
 
   /** Of shovels and federation's links; a migration has a status of its own. */
-  public CompletableFuture<List<Bridges.Status>> status(UserDefinition user, Gathering gathering) {
-    return statusOfAll(gathering)
+  public CompletableFuture<List<Bridges.Status>> status(
+      UserDefinition user, Predicate<Bridges.Status> isChosen, Gathering gathering) {
+    Set<Integer> silent = ConcurrentHashMap.newKeySet();
+    return bridges
+        .status(silent::add)
         .thenApply(
-            all ->
-                all.stream()
-                    .filter(one -> Set.of(Bridges.SHOVEL, Bridges.FEDERATION).contains(one.kind()))
-                    .filter(one -> Right.canSee(user, one.vhost()))
-                    .toList());
+            all -> {
+              List<Bridges.Status> chosen =
+                  all.stream()
+                      .filter(
+                          one -> Set.of(Bridges.SHOVEL, Bridges.FEDERATION).contains(one.kind()))
+                      .filter(one -> Right.canSee(user, one.vhost()))
+                      .filter(isChosen)
+                      .toList();
+              // A silent node matters only for a bridge that no other node runs.
+              if (chosen.stream().anyMatch(one -> one.node() == 0)) {
+                silent.forEach(gathering::missNode);
+              }
+              return chosen;
+            });
   }
 
   /** Whether a parameter defines a bridge: a shovel, or a link to an upstream. */
@@ -175,14 +189,12 @@ public final class BridgeOperations {
       return bridges.restart(Bridges.SHOVEL, vhost, name);
     }
     // Each node knows the names of all links.
-    return status(user, new Gathering(0))
+    return status(
+            user, one -> one.vhost().equals(vhost) && isOf(one, component, name), new Gathering(0))
         .thenCompose(
             all -> {
               CompletableFuture<?>[] restarts =
-                  all.stream()
-                      .filter(one -> one.vhost().equals(vhost) && isOf(one, component, name))
-                      .map(one -> restart(user, one))
-                      .toArray(CompletableFuture<?>[]::new);
+                  all.stream().map(one -> restart(user, one)).toArray(CompletableFuture<?>[]::new);
               return restarts.length > 0
                   ? CompletableFuture.allOf(restarts)
                   : RefusedException.future(

@@ -337,14 +337,12 @@ public final class BridgeService implements Bridges, AutoCloseable {
                 Reports.decodeStatus(reply)
                     .forEach(one -> all.merge(one, one, BridgeService::later));
               }
-              List<Status> listed = all.values().stream().filter(BridgeService::isListed).toList();
-              if (listed.stream().anyMatch(one -> one.node() == 0)) {
-                others()
-                    .map(ClusterStatus.Node::id)
-                    .filter(node -> !replies.containsKey(node))
-                    .forEach(onSilent::accept);
-              }
-              return listed;
+
+              others()
+                  .map(ClusterStatus.Node::id)
+                  .filter(node -> !replies.containsKey(node))
+                  .forEach(onSilent::accept);
+              return all.values().stream().filter(BridgeService::isListed).toList();
             });
   }
 

@@ -57,7 +57,8 @@ public final class Cartographer {
     }
     Place centre =
         queue != null ? Place.queue(queue) : exchange != null ? Place.exchange(exchange) : null;
-    CompletableFuture<List<Bridges.Status>> bridges = services.bridges().status(user, gathering);
+    CompletableFuture<List<Bridges.Status>> bridges =
+        services.bridges().status(user, any -> true, gathering);
     Flows flows = new Flows(services, user, gathering);
     return flows
         .busiestOf(vhost)

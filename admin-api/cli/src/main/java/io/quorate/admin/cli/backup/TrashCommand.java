@@ -89,9 +89,6 @@ public final class TrashCommand extends CommandGroup {
             TrashServiceGrpc.getListTrashMethod(),
             ListTrashRequest.newBuilder().setVhost(vhost.name).setQueue(queue).build());
     root.print(reply, out -> TrashText.printList(reply.getEntriesList(), out));
-    if (reply.getSilentShardsCount() > 0) {
-      root.printNote(silence(reply));
-    }
   }
 
   private static String silence(ListTrashResponse reply) {

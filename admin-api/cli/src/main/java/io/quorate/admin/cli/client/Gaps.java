@@ -3,29 +3,38 @@ package io.quorate.admin.cli.client;
 import com.google.protobuf.Message;
 import io.quorate.admin.Incomplete;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** What the replies to one command lack. For one thread. */
 public final class Gaps {
 
-  private final Map<Object, List<String>> byRequest = new LinkedHashMap<>();
+  private final Map<Class<?>, Set<String>> byType = new LinkedHashMap<>();
 
-  /** A command that repeats a request goes by the latest reply. */
+  /** A command that waits for something asks again, and goes by the latest reply of its type. */
   <R> R note(Object request, R reply) {
-    List<String> missing = reply instanceof Message message ? Incomplete.of(message) : List.of();
-    if (missing.isEmpty()) {
-      byRequest.remove(request);
-    } else {
-      byRequest.put(request, missing);
+    if (reply instanceof Message message) {
+      Set<String> missing = byType.computeIfAbsent(reply.getClass(), type -> new LinkedHashSet<>());
+      if (!isFurtherPage(request)) {
+        missing.clear();
+      }
+      missing.addAll(Incomplete.of(message));
     }
     return reply;
   }
 
+  private static boolean isFurtherPage(Object request) {
+    return request instanceof Message message
+        && message.getAllFields().keySet().stream()
+            .anyMatch(field -> field.getName().equals("page_token"));
+  }
+
   /** Returns the nodes and shards that were silent, and forgets them. */
   public List<String> take() {
-    List<String> all = byRequest.values().stream().flatMap(List::stream).distinct().toList();
-    byRequest.clear();
+    List<String> all = byType.values().stream().flatMap(Set::stream).distinct().toList();
+    byType.clear();
     return all;
   }
 }

@@ -62,7 +62,6 @@ public final class SettingsCommand extends CommandGroup {
             .left("VALUE", row -> row.value().getValue())
             .left("ORIGIN", row -> row.value().getOrigin());
     root.printList(all.toBuilder().clearSettings().addAllSettings(chosen).build(), table, false);
-    all.getSilentNodesList().forEach(node -> root.printNote("node " + node + " has not answered"));
   }
 
   private static boolean isSet(Setting setting) {

@@ -9,6 +9,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import io.quorate.admin.Credentials;
+import io.quorate.admin.Incomplete;
 import io.quorate.admin.OperatorKey;
 import io.quorate.raftqueue.tls.ClientTls;
 import java.io.IOException;
@@ -32,7 +33,10 @@ import org.jspecify.annotations.Nullable;
 /** Calls the HTTP API of the node on this machine as its operator. */
 final class NodeApi {
 
-  record Response(int status, JsonElement body) {
+  /**
+   * @param missing the nodes and shards whose part it lacks; null if it is whole
+   */
+  record Response(int status, JsonElement body, @Nullable String missing) {
     /** A field of an error; empty without it. */
     String text(String field) {
       return body instanceof JsonObject error && error.has(field)
@@ -55,6 +59,7 @@ final class NodeApi {
   private final OperatorKey key;
   private final int timeoutMs;
   private final Consumer<String> warnings;
+  private @Nullable String missing;
 
   /**
    * @param address of the console, without a slash at its end; empty if no node runs
@@ -97,10 +102,21 @@ final class NodeApi {
     return send("GET", path, null).require().getAsJsonObject();
   }
 
+  /** A command can print what it has got. {@link #requireWholeLists} then ends it. */
   List<JsonObject> list(String path) {
-    return send("GET", path, null).require().getAsJsonArray().asList().stream()
+    Response reply = send("GET", path, null);
+    if (reply.missing() != null) {
+      missing = reply.missing();
+    }
+    return reply.require().getAsJsonArray().asList().stream()
         .map(JsonElement::getAsJsonObject)
         .toList();
+  }
+
+  void requireWholeLists() {
+    if (missing != null) {
+      throw new CommandFailure(CommandFailure.UNAVAILABLE, Incomplete.describe(missing));
+    }
   }
 
   boolean exists(String path) {
@@ -176,9 +192,8 @@ final class NodeApi {
     try (InputStream in = status < 400 ? http.getInputStream() : http.getErrorStream()) {
       return new Response(
           status,
-          in == null
-              ? JsonNull.INSTANCE
-              : JsonParser.parseReader(new InputStreamReader(in, UTF_8)));
+          in == null ? JsonNull.INSTANCE : JsonParser.parseReader(new InputStreamReader(in, UTF_8)),
+          http.getHeaderField(Incomplete.HEADER));
     }
   }
 }

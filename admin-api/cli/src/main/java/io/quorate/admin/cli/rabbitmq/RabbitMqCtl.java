@@ -62,6 +62,7 @@ public final class RabbitMqCtl {
             new NodeApi(
                 arguments.get(0), Path.of(arguments.get(1)), line.timeoutMs(), printer::warn);
         command.accept(new Invocation(line, api, printer, passwords));
+        api.requireWholeLists();
       }
       if (out.checkError()) {
         throw new CommandFailure(CommandFailure.OUTPUT, "the output could not be written");

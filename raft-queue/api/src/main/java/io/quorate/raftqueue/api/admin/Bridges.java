@@ -56,7 +56,7 @@ public interface Bridges {
   /**
    * All bridges of the cluster, by kind, virtual host and name. Waits at most 2 s for a node.
    *
-   * @param onSilent is told each node that has not replied, if it may run one of the bridges
+   * @param onSilent is told each node that has not replied. Its bridges are listed without a node
    */
   CompletableFuture<List<Status>> status(IntConsumer onSilent);
 
