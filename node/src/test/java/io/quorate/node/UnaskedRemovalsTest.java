@@ -120,7 +120,8 @@ class UnaskedRemovalsTest extends ThreeNodeFixture {
     awaitAsserted(
         () ->
             assertThat(quorate.succeed("message find --id job-1"))
-                .containsSubsequence("of the trash", "stored in queue 'jobs'", "acknowledged"));
+                .containsSubsequence(
+                    "of the trash", "restored from the trash to queue 'jobs'", "acknowledged"));
   }
 
   @Test
