@@ -43,7 +43,6 @@ class RabbitMqConfigurationTest {
         "rabbitmq.conf|log.file.formatter = plaintext|log.format|text",
         "rabbitmq.conf|default_pass = a#b|default.password|a",
         "rabbitmq.conf|default_pass = 'a#b'|default.password|a#b",
-        "rabbitmq.conf|default_pass = \"a\"|default.password|\"a\"",
         "rabbitmq.conf|default_user = $(OWNER)|default.user|shop",
         "rabbitmq.conf|loopback_users = none|admin.loopback-users|[]",
         "rabbitmq.conf|loopback_users.ops = true|amqp.loopback-users|[guest, ops]",

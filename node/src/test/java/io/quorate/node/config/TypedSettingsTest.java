@@ -41,6 +41,33 @@ class TypedSettingsTest {
   }
 
   @Test
+  void doubleQuotesThatStayInAPasswordGetAWarning() throws Exception {
+    Files.writeString(directory.resolve("rabbitmq.conf"), "default_pass = \"a\"");
+
+    assertThat(load().get(NodeSettings.DEFAULT_PASSWORD)).isEqualTo("\"a\"");
+    assertThat(load().warnings()).singleElement().asString().contains("its double quotes");
+  }
+
+  @Test
+  void aKeywordInAnotherCaseHasItsEffectAndAMisspelledOneIsRefused() throws Exception {
+    String text =
+        """
+        listeners.ssl.default = 5671
+        ssl_options.certfile = /certificate
+        ssl_options.keyfile = /key
+        ssl_options.cacertfile = /authority
+        ssl_options.verify = %s
+        ssl_options.fail_if_no_peer_cert = %s
+        """;
+    Files.writeString(directory.resolve("rabbitmq.conf"), text.formatted("VERIFY_PEER", "True"));
+    assertThat(load().get(NodeSettings.TLS_CLIENT_CA)).isEqualTo("/authority");
+    assertThat(load().get(NodeSettings.TLS_REQUIRE_CLIENT_CERTIFICATE)).isEqualTo("true");
+
+    Files.writeString(directory.resolve("rabbitmq.conf"), text.formatted("verify-peer", "false"));
+    assertThatThrownBy(this::load).hasMessageContaining("expected verify_peer or verify_none");
+  }
+
+  @Test
   void thePresentNamesOfTheLimitsHaveTheirEffect() throws Exception {
     Files.writeString(
         directory.resolve("rabbitmq.conf"),

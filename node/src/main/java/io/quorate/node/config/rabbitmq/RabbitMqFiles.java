@@ -194,8 +194,13 @@ final class RabbitMqFiles {
           value = String.join("\n", lines.subList(i + 1, i + 1 + length));
           i += length + 1;
         }
-        String unquoted = LITERAL.contains(key) ? value : value.replaceAll("^\"(.*)\"$", "$1");
-        to.add(new Entry(key, interpolate(unquoted, source), source));
+        String unquoted = value.replaceAll("^\"(.*)\"$", "$1");
+        boolean keepsQuotes = LITERAL.contains(key) && !unquoted.equals(value);
+        Entry entry = new Entry(key, interpolate(keepsQuotes ? value : unquoted, source), source);
+        if (keepsQuotes) {
+          to.warn(entry, "has its double quotes as a part of its value, as in RabbitMQ");
+        }
+        to.add(entry);
       } else if (include.matches() && depth < MAX_INCLUDE_DEPTH) {
         List<Path> found = matching(file.resolveSibling(include.group(1)));
         if (found.isEmpty() && !include.group(1).contains("*")) {

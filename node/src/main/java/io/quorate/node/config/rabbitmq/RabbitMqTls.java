@@ -94,11 +94,20 @@ final class RabbitMqTls {
 
   /** The ports for HTTP cannot demand a certificate. */
   private static void refuseRequiredCertificates(Translation to, String group) {
-    Optional<Entry> verify = to.take(group + "verify").filter(one -> one.is("verify_peer"));
+    Optional<Entry> verify = takeVerifyPeer(to, group + "verify");
     to.take(group + "fail_if_no_peer_cert")
         .or(() -> verify)
         .filter(one -> !one.is("false"))
         .ifPresent(one -> to.refuse(one, "the node would let in clients without a certificate"));
+  }
+
+  /** The key if it asks for certificates. A misspelled value must not turn their check off. */
+  private static Optional<Entry> takeVerifyPeer(Translation to, String key) {
+    Optional<Entry> verify = to.take(key);
+    verify
+        .filter(one -> !one.is("verify_peer") && !one.is("verify_none"))
+        .ifPresent(one -> to.refuse(one, "expected verify_peer or verify_none"));
+    return verify.filter(one -> one.is("verify_peer"));
   }
 
   private static void translateVersions(Translation to, List<Entry> versions) {
@@ -114,7 +123,7 @@ final class RabbitMqTls {
 
   /** Without verify_peer, RabbitMQ asks for no certificates, whatever the authority. */
   private static void translateClients(Translation to, boolean isLogin) {
-    Optional<Entry> verify = to.take("ssl_options.verify").filter(one -> one.is("verify_peer"));
+    Optional<Entry> verify = takeVerifyPeer(to, "ssl_options.verify");
     Optional<Entry> required = to.take("ssl_options.fail_if_no_peer_cert");
     if (verify.isEmpty()) {
       required
