@@ -90,6 +90,15 @@ class SlipsTest {
   }
 
   @Test
+  void aShovelThatMissesItsQueueByASpaceIsRefused() throws Exception {
+    api.succeed("PUT", "queues/%2F/orders", "{}");
+    String shovel =
+        "{'value': {'src-uri': 'amqp://', 'src-queue': 'orders ', 'dest-uri': 'amqp://', 'dest-queue': 'b'}}";
+
+    assertThat(refusal("parameters/shovel/%2F/s", shovel)).contains("'src-queue' " + SPACE);
+  }
+
+  @Test
   void theNameThatAClientHasDeclaredKeepsWorking() throws Exception {
     try (Connection connection = nodes.connect(1);
         Channel channel = connection.createChannel()) {

@@ -3,18 +3,20 @@ package io.quorate.admin.definitions;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueArgument;
-import io.quorate.raftqueue.api.catalog.Slip;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.problems.Slip;
 import io.quorate.raftqueue.api.rights.Permissions;
 import io.quorate.raftqueue.settings.Suggestions;
+import io.quorate.raftqueue.system.TextFile;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Stream;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +29,10 @@ public final class Slips {
       Arrays.stream(QueueArgument.values()).map(QueueArgument::label).toList();
 
   private static final List<String> OF_EXCHANGES = List.of(PolicyDefinition.ALTERNATE);
+
+  /** The keys of a shovel or an upstream that name a queue or an exchange. */
+  private static final List<String> ENDS =
+      List.of("src-queue", "dest-queue", "src-exchange", "dest-exchange", "queue", "exchange");
 
   private final Catalog catalog;
   private final List<Slip> found = new ArrayList<>();
@@ -75,6 +81,29 @@ public final class Slips {
       PolicyDefinition old = catalog.policyNamed(policy.vhost(), policy.name(), policy.operator());
       checkName("policy", policy.name(), old);
       checkPattern("the pattern", policy.pattern(), old == null ? null : old.pattern());
+    } else if (change instanceof CatalogChange.PutParameter c) {
+      checkEnds(c.parameter());
+    }
+  }
+
+  /** The catalog knows only its own names, so it judges an end whose twin it has. */
+  private void checkEnds(ParameterDefinition bridge) {
+    ParameterDefinition old = ParametersReader.stored(catalog, bridge);
+    if (!(bridge.value() instanceof Map<?, ?> table)
+        || (old != null && old.value().equals(table))) {
+      return;
+    }
+    for (String key : ENDS) {
+      Predicate<String> exists =
+          name ->
+              key.endsWith("queue")
+                  ? catalog.queue(bridge.vhost(), name) != null
+                  : catalog.exchange(bridge.vhost(), name) != null;
+      if (table.get(key) instanceof String name && !exists.test(name)) {
+        Slip.ofOuterSpace("'" + key + "'", name)
+            .map(slip -> exists.test(TextFile.strip(name)) ? slip : slip.asWarning())
+            .ifPresent(found::add);
+      }
     }
   }
 
@@ -149,11 +178,6 @@ public final class Slips {
       checkValues(binding.arguments());
     } else if (change instanceof CatalogChange.PutParameter c) {
       warnOfSpace("the name", c.parameter().name());
-      if (c.parameter().value() instanceof Map<?, ?> table) {
-        // The other values can be secrets.
-        Stream.of("src-queue", "dest-queue", "src-exchange", "dest-exchange", "queue", "exchange")
-            .forEach(key -> warnOfSpace("'" + key + "'", table.get(key)));
-      }
     }
   }
 

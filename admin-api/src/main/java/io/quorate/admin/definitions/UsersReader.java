@@ -2,8 +2,8 @@ package io.quorate.admin.definitions;
 
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
-import io.quorate.raftqueue.api.catalog.Slip;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.problems.Slip;
 import io.quorate.raftqueue.api.rights.Permissions;
 import io.quorate.raftqueue.api.rights.Permissions.TopicPermissions;
 import java.util.HashMap;

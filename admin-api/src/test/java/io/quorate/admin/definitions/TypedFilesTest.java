@@ -123,7 +123,7 @@ class TypedFilesTest {
           'policies': [{'vhost': '/', 'name': 'p', 'pattern': '^a ', 'definition': {'expires': 9}}] | expected '^a', got '^a '
           'users': [{'name': 'u'}], 'permissions': [{'user': 'u', 'vhost': '/', 'configure': '', 'write': '', 'read': '.* '}] | the pattern 'read' begins or ends
           'users': [{'name': 'u'}], 'topic_permissions': [{'user': 'u', 'vhost': '/', 'exchange': 'amq.topic ', 'write': '', 'read': ''}] | expected 'amq.topic', got
-          'queues': [{'vhost': '/', 'name': 'q', 'arguments': {'dead-letter-exchange': 'x'}}] | did you mean 'x-dead-letter-exchange'?
+          'queues': [{'vhost': '/', 'name': 'q', 'arguments': {'dead-letter-exchange': 'amq.fanout'}}] | did you mean 'x-dead-letter-exchange'?
           'exchanges': [{'vhost': '/', 'name': 'x', 'type': 'topic', 'arguments': {'x-alternate-exchange': 'y'}}] | did you mean 'alternate-exchange'?
           """)
   void aSlipIsRefusedUnlessABrokerHasIt(String sections, String problem) throws IOException {

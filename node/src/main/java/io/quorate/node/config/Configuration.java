@@ -1,11 +1,10 @@
 package io.quorate.node.config;
 
 import io.quorate.frontend.core.AmqpSettings;
-import io.quorate.logins.ConfiguredTags;
+import io.quorate.logins.TagSettings;
 import io.quorate.logins.TokenSettings;
 import io.quorate.node.config.rabbitmq.RabbitMqConfiguration;
 import io.quorate.node.config.rabbitmq.Translation;
-import io.quorate.raftqueue.api.catalog.Slip;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
@@ -17,7 +16,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The valid values of all settings. Immutable. */
@@ -335,14 +333,9 @@ public final class Configuration {
       }
     }
 
-    private void checkTags(Setting<?> setting, Set<String> tags) {
+    private String place(Setting<?> setting) {
       Value value = values.get(setting);
-      if (value != null) {
-        for (Slip slip : Slip.ofTags(tags)) {
-          (slip.isRefused() ? problems : warnings)
-              .add("%s: %s: %s".formatted(value.source, setting.name(), slip.text()));
-        }
-      }
+      return (value == null ? "" : value.source + ": ") + setting.name() + ": ";
     }
 
     private Configuration snapshot(Sources sources) {
@@ -351,7 +344,10 @@ public final class Configuration {
     }
 
     private Configuration build(Sources sources) throws ConfigurationException {
-      ConfiguredTags.of(snapshot(sources).settings()).forEach(this::checkTags);
+      TagSettings.check(
+          snapshot(sources).settings(),
+          (setting, text) -> problem(place(setting) + text),
+          (setting, text) -> warn(place(setting) + text));
       Configuration configuration = snapshot(sources);
       if (problems.isEmpty()) {
         problems.addAll(Consistency.problems(configuration));

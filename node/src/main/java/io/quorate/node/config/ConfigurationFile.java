@@ -3,7 +3,6 @@ package io.quorate.node.config;
 import io.quorate.node.config.rabbitmq.RabbitMqConfiguration;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.Suggestions;
-import io.quorate.raftqueue.system.PlainText;
 import io.quorate.raftqueue.system.TextFile;
 import java.io.File;
 import java.nio.file.Files;
@@ -51,7 +50,7 @@ final class ConfigurationFile {
     }
     List<String> lines;
     try {
-      lines = TextFile.read(file).lines().map(PlainText::strip).toList();
+      lines = TextFile.read(file).lines().map(TextFile::strip).toList();
     } catch (TextFile.UnreadableException e) {
       builder.problem("configuration file " + e.getMessage());
       return;
@@ -67,7 +66,7 @@ final class ConfigurationFile {
 
   private void readLine(String line, String source, int number) {
     int equals = line.indexOf('=');
-    String name = PlainText.strip(line.substring(0, Math.max(0, equals)));
+    String name = TextFile.strip(line.substring(0, Math.max(0, equals)));
     if (!name.matches("[\\p{L}\\p{N}_.-]+")) {
       // The rest of the line can be a password.
       builder.problem(
@@ -83,7 +82,7 @@ final class ConfigurationFile {
     String rest = line.substring(equals + 1);
     Setting<?> setting = Settings.named(name);
     if (setting == null) {
-      builder.problem(source + ": " + explainUnknown(name, PlainText.strip(upTo(COMMENT, rest))));
+      builder.problem(source + ": " + explainUnknown(name, TextFile.strip(upTo(COMMENT, rest))));
     } else {
       builder.set(setting, value(setting, rest, source), source);
     }
@@ -91,7 +90,7 @@ final class ConfigurationFile {
 
   /** The value in the part of a line after its '='. */
   private String value(Setting<?> setting, String rest, String source) {
-    String whole = PlainText.strip(rest);
+    String whole = TextFile.strip(rest);
     Matcher quoted = QUOTED.matcher(whole);
     String value;
     if (quoted.matches()) {
@@ -107,9 +106,9 @@ final class ConfigurationFile {
                         ? "and the text after it are a part of " + setting.name()
                         : "begins a comment, which is no part of " + setting.name()));
       }
-      return PlainText.strip(uncommented);
+      return TextFile.strip(uncommented);
     } else {
-      value = PlainText.strip(upTo(COMMENT, rest));
+      value = TextFile.strip(upTo(COMMENT, rest));
     }
     // A node that left a directory with such a name would start empty.
     if (Configuration.isPath(setting) && !value.equals(whole) && new File(whole).exists()) {

@@ -1,6 +1,5 @@
 package io.quorate.node.config.rabbitmq;
 
-import io.quorate.raftqueue.system.PlainText;
 import io.quorate.raftqueue.system.TextFile;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -142,7 +141,7 @@ final class RabbitMqFiles {
   }
 
   private static String plainName(Path file) {
-    return PlainText.strip(String.valueOf(file.getFileName())).toLowerCase(Locale.ROOT);
+    return TextFile.strip(String.valueOf(file.getFileName())).toLowerCase(Locale.ROOT);
   }
 
   /** Docker makes a directory of a mounted file that is missing, and RabbitMQ then ignores it. */
@@ -177,7 +176,7 @@ final class RabbitMqFiles {
   }
 
   private void readLines(Path file, int depth) {
-    List<String> lines = textIfPresent(file).lines().map(PlainText::strip).toList();
+    List<String> lines = textIfPresent(file).lines().map(TextFile::strip).toList();
     for (int i = 0; i < lines.size(); i++) {
       String source = file + " line " + (i + 1);
       Matcher setting = SETTING.matcher(lines.get(i));
@@ -281,7 +280,7 @@ final class RabbitMqFiles {
     Path file = fileOf("ENABLED_PLUGINS_FILE", "enabled_plugins");
     String source = listed.isEmpty() ? file.toString() : sourceOf("ENABLED_PLUGINS");
     for (String name : listed.isEmpty() ? termsIn(file).values() : List.of(listed.split(","))) {
-      to.add(new Entry(PLUGIN + "." + PlainText.strip(name), "true", source));
+      to.add(new Entry(PLUGIN + "." + TextFile.strip(name), "true", source));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.settings;
 
+import java.text.Normalizer;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Locale;
@@ -38,7 +39,10 @@ public final class Suggestions {
   }
 
   private static String letters(String name) {
-    return NO_LETTER.matcher(name).replaceAll("").toLowerCase(Locale.ROOT);
+    return NO_LETTER
+        .matcher(Normalizer.normalize(name, Normalizer.Form.NFKC))
+        .replaceAll("")
+        .toLowerCase(Locale.ROOT);
   }
 
   private static boolean resembles(String given, String known) {

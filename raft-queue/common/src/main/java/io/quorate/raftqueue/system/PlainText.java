@@ -10,18 +10,7 @@ import java.util.regex.Pattern;
 public final class PlainText {
   private static final Pattern LIKE_AN_ESCAPE = Pattern.compile("\\\\(?=u[0-9a-f]{4})");
 
-  private static final Pattern OUTER_SPACE =
-      Pattern.compile("^[\\h\\s\u200B]+|(?<![\\h\\s\u200B])[\\h\\s\u200B]+$");
-
   private PlainText() {}
-
-  /**
-   * The text without spaces at its ends. Text from a web page or a word processor has spaces that
-   * {@link String#strip} keeps.
-   */
-  public static String strip(String text) {
-    return OUTER_SPACE.matcher(text).replaceAll("").strip();
-  }
 
   /** One line that shows all its characters. Doing it twice changes nothing more. */
   public static String printable(String text) {

@@ -25,6 +25,9 @@ public final class TextFile {
   /** Files that were joined with cat have a mark at the start of each part. */
   private static final Pattern BYTE_ORDER_MARKS = Pattern.compile("(?md)^\uFEFF+");
 
+  private static final Pattern OUTER_SPACE =
+      Pattern.compile("^[\\h\\s\u200B]+|(?<![\\h\\s\u200B])[\\h\\s\u200B]+$");
+
   /** A file gives no text. The message has the cause in the user's words. */
   public static final class UnreadableException extends IOException {
     private static final long serialVersionUID = 1;
@@ -98,6 +101,14 @@ public final class TextFile {
               .formatted(source, (valid + ".").lines().count(), charset, zero < 0 ? in.get() : 0));
     }
     return text.indexOf('\uFEFF') < 0 ? text : BYTE_ORDER_MARKS.matcher(text).replaceAll("");
+  }
+
+  /**
+   * The text without spaces at its ends. Text from a web page or a word processor has spaces that
+   * {@link String#strip} keeps.
+   */
+  public static String strip(String text) {
+    return OUTER_SPACE.matcher(text).replaceAll("").strip();
   }
 
   /** Why an operation on a file failed, without the name of the file or of a Java class. */

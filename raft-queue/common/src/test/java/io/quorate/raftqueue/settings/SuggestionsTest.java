@@ -39,6 +39,7 @@ class SuggestionsTest {
             "argumetns", "arguments",
             "durabel", "durable",
             "NAME", "name",
+            "ｎａｍｅ", "name",
             "name ", "name",
             "tag", "tags")
         .forEach((given, meant) -> assertThat(Suggestions.nearMiss(given, known)).contains(meant));

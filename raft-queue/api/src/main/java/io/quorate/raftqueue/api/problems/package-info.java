@@ -1,6 +1,6 @@
 /**
  * Decides what is wrong with a queue, and which of its settings have no effect. The command line,
- * the console and the alerts all ask here.
+ * the console and the alerts all ask here. {@code Slip} judges the tags and names that people type.
  */
 @NullMarked
 package io.quorate.raftqueue.api.problems;

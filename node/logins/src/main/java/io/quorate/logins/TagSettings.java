@@ -1,23 +1,30 @@
 package io.quorate.logins;
 
+import io.quorate.raftqueue.api.problems.Slip;
 import io.quorate.raftqueue.settings.ErlangReader;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 
-/** Finds the tags that settings give to the users of a directory or of tokens. */
-public final class ConfiguredTags {
+/** The settings that give tags to the users of a directory or of tokens. */
+public final class TagSettings {
 
-  private ConfiguredTags() {}
+  private TagSettings() {}
 
-  /** The tags by the setting that names them. */
-  public static Map<Setting<?>, Set<String>> of(SettingValues settings) {
-    return Map.of(
-        LdapSettings.TAG_QUERIES, ofQueries(settings),
-        TokenSettings.SCOPE_ALIASES, ofAliases(settings));
+  /** Reports each tag that gives no right, with the setting that names it. */
+  public static void check(
+      SettingValues settings,
+      BiConsumer<Setting<?>, String> refuse,
+      BiConsumer<Setting<?>, String> warn) {
+    BiConsumer<Setting<?>, Set<String>> check =
+        (setting, tags) ->
+            Slip.ofTags(tags)
+                .forEach(slip -> (slip.isRefused() ? refuse : warn).accept(setting, slip.text()));
+    check.accept(LdapSettings.TAG_QUERIES, ofQueries(settings));
+    check.accept(TokenSettings.SCOPE_ALIASES, ofAliases(settings));
   }
 
   private static Set<String> ofQueries(SettingValues settings) {

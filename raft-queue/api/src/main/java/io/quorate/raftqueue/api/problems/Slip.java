@@ -1,7 +1,9 @@
-package io.quorate.raftqueue.api.catalog;
+package io.quorate.raftqueue.api.problems;
 
+import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.settings.Suggestions;
 import io.quorate.raftqueue.system.PlainText;
+import io.quorate.raftqueue.system.TextFile;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -39,7 +41,7 @@ public record Slip(String text, boolean isRefused) {
    * @param subject such as {@code the name of the queue}
    */
   public static Optional<Slip> ofOuterSpace(String subject, String text) {
-    String meant = PlainText.strip(text);
+    String meant = TextFile.strip(text);
     return meant.equals(text)
         ? Optional.empty()
         : Optional.of(
