@@ -59,4 +59,10 @@ record ApiCalls(String address, String login) {
   JsonObject get(String path) throws Exception {
     return JsonParser.parseString(succeed("GET", path, "")).getAsJsonObject();
   }
+
+  /** False also while the queue at this path has no leader, and therefore no count. */
+  boolean isEmpty(String path) throws Exception {
+    JsonObject queue = get(path);
+    return queue.has("messages") && queue.get("messages").getAsLong() == 0;
+  }
 }

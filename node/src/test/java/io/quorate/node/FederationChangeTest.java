@@ -118,7 +118,7 @@ class FederationChangeTest {
       channel.waitForConfirmsOrDie(60_000);
 
       String path = "queues/%2F/" + URLEncoder.encode(buffer, UTF_8).replace("+", "%20");
-      Polling.await(() -> api.get(path).get("messages").getAsInt() == 0);
+      Polling.await(() -> api.isEmpty(path));
       Polling.await(() -> channel.messageCount(name) == 1);
       assertThat(api.succeed("GET", "quorate/v1/trash", "")).doesNotContain("unroutable");
     } finally {

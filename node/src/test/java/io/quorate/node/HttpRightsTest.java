@@ -9,6 +9,8 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;
@@ -345,6 +347,27 @@ class HttpRightsTest {
                           + "|(nodes|auth/attempts|health|aliveness-test|deprecated-features).*)"));
     } finally {
       callers.shutdownNow();
+    }
+  }
+
+  @Test
+  void withoutTheTagMonitoringTheOverviewCountsTheOwnClients() throws Exception {
+    String name = "management-here";
+    ConnectionFactory factory = NodeFixture.factory(nodes.node(1).amqpPort());
+    factory.setUsername(name);
+    factory.setPassword(name);
+    try (Connection own = factory.newConnection();
+        Connection other = nodes.connect(1)) {
+      own.createChannel();
+      own.createChannel();
+      other.createChannel();
+
+      JsonObject totals =
+          new ApiCalls(nodes.api(1), name + ":" + name)
+              .get("overview")
+              .getAsJsonObject("object_totals");
+      assertThat(totals.get("connections").getAsInt()).isEqualTo(1);
+      assertThat(totals.get("channels").getAsInt()).isEqualTo(2);
     }
   }
 

@@ -217,7 +217,7 @@ class ShovelTest extends ShovelFixture {
     publish(0, 10);
     put(Route.PUSH, queues());
     awaitState("blocked", "");
-    await("the transit", () -> api.get("queues/%2F/" + from).get("messages").getAsInt() == 0);
+    await("the transit", () -> api.isEmpty("queues/%2F/" + from));
     api.succeed("PUT", "queues/%2F/" + from + "/pause", "");
     publish(10, 7);
     api.succeed("DELETE", "parameters/shovel/%2F/" + name, "");

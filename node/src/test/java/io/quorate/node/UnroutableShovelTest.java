@@ -160,9 +160,7 @@ class UnroutableShovelTest extends ShovelFixture {
             .formatted(from, to));
     List<String> ids = awaitTrash("shovel: " + name, "unroutable", 50);
     awaitCounts(0, 50);
-    await(
-        "an empty source",
-        () -> otherApi.get("queues/%2F/" + from).get("messages").getAsInt() == 0);
+    await("an empty source", () -> otherApi.isEmpty("queues/%2F/" + from));
     restoreAll(ids, "");
     try (Connection connection = here.connect(1)) {
       assertThat(receive(connection.createChannel(), "shovel: " + name, 50)).isEqualTo(numbers(50));

@@ -3,6 +3,7 @@ package io.quorate.admin.http;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.quorate.admin.definitions.GlobalParameters;
+import io.quorate.admin.service.ConnectionView;
 import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.NodeReports;
 import io.quorate.admin.service.NodeUsage;
@@ -59,6 +60,8 @@ record OverviewResource(Services services, LocalNode node, History history)
 
   record ClusterNameView(String name) {}
 
+  private record Usage(Collection<NodeUsage> nodes, long connections, long channels) {}
+
   @Override
   public void addTo(Routes routes) {
     routes
@@ -80,14 +83,34 @@ record OverviewResource(Services services, LocalNode node, History history)
     return new GlobalParameters(services.catalog()).clusterName(node.clusterName());
   }
 
-  /** Only a user with the tag monitoring sees the figures of nodes. */
   private CompletableFuture<OverviewView> overview(Call call) {
-    CompletableFuture<Map<Integer, NodeUsage>> reports =
-        Right.MONITORING.isOf(call.user())
-            ? services.reports().all(NodeReports.USAGE, call.gathering())
-            : completedFuture(Map.of());
-    return reports.thenCombine(
-        totalsOfVisible(call), (nodes, queues) -> describe(call, nodes.values(), queues));
+    return usage(call)
+        .thenCombine(totalsOfVisible(call), (usage, queues) -> describe(call, usage, queues));
+  }
+
+  /**
+   * Only a user with the tag monitoring sees the figures of nodes. Others see their own clients.
+   */
+  private CompletableFuture<Usage> usage(Call call) {
+    if (Right.MONITORING.isOf(call.user())) {
+      return services
+          .reports()
+          .all(NodeReports.USAGE, call.gathering())
+          .thenApply(Map::values)
+          .thenApply(
+              nodes ->
+                  new Usage(
+                      nodes,
+                      nodes.stream().mapToLong(NodeUsage::connections).sum(),
+                      nodes.stream().mapToLong(NodeUsage::channels).sum()));
+    }
+    return services
+        .clients()
+        .connections(call.user(), one -> true, call.gathering())
+        .thenApply(
+            own ->
+                new Usage(
+                    List.of(), own.size(), own.stream().mapToLong(ConnectionView::channels).sum()));
   }
 
   /** Of all queues: one request for each shard. */
@@ -124,8 +147,8 @@ record OverviewResource(Services services, LocalNode node, History history)
         .toList();
   }
 
-  private OverviewView describe(
-      Call call, Collection<NodeUsage> nodes, Optional<QueueTotals> queues) {
+  private OverviewView describe(Call call, Usage usage, Optional<QueueTotals> queues) {
+    Collection<NodeUsage> nodes = usage.nodes();
     Series series = Right.MONITORING.isOf(call.user()) ? history.cluster() : null;
     return new OverviewView(
         clusterName(),
@@ -146,8 +169,8 @@ record OverviewResource(Services services, LocalNode node, History history)
         nodes.stream().flatMap(one -> one.listeners().stream()).toList(),
         List.of(),
         new Totals(
-            nodes.stream().mapToLong(NodeUsage::connections).sum(),
-            nodes.stream().mapToLong(NodeUsage::channels).sum(),
+            usage.connections(),
+            usage.channels(),
             queues.map(QueueTotals::consumers).orElse(null),
             seesAll(call) ? call.catalog().countQueues(shard -> true) : countedQueues(call).size(),
             call.vhosts()
