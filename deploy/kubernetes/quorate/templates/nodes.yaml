@@ -28,7 +28,7 @@
 {{- end }}
 {{- end }}
 {{- end }}
-{{- $longestWait := sub (int64 .Values.terminationGracePeriodSeconds) 60 }}
+{{- $longestWait := sub (int64 (.Values.terminationGracePeriodSeconds | default 604860)) 60 }}
 {{- $nodes := list }}
 {{- $addresses := list }}
 {{- range $pod := until (int .Values.founders) }}

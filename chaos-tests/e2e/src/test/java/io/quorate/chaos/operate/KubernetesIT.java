@@ -196,7 +196,8 @@ class KubernetesIT {
   void laterValuesMayBeMissing() {
     String missing =
         ",service=null,serviceAccount=null,ingress=null,serviceMonitor=null,prometheusRule=null,"
-            + "labels=null,annotations=null,podLabels=null,podAnnotations=null,secretSettings=null";
+            + "labels=null,annotations=null,podLabels=null,podAnnotations=null,secretSettings=null,"
+            + "terminationGracePeriodSeconds=null";
     assertThat(render(REQUIRED + missing)).isEqualTo(render(REQUIRED));
   }
 
