@@ -24,7 +24,8 @@ def install(life: Life) -> None:
             "bind.host": server.address,
             "bridge.allow": ",".join(f"{rabbitmq.HOST}:{rabbitmq.PORTS[port]}" for port in ("management", "amqp", "mqtt")),
         }, has_cache=False)
-    servers[0].run(quote("install", "/opt/quorate/bin/quorate cluster key /etc/quorate/cluster.pem"))
+    # The command of release 0.4.0 takes no file, unlike the one of the manual.
+    servers[0].run("(umask 077 && /opt/quorate/bin/quorate cluster key > /etc/quorate/cluster.pem)")
     for server in servers[1:]:
         packages.copy_key(servers[0], server)
     for server in servers:
@@ -95,10 +96,10 @@ def move_stream(life: Life) -> None:
 
 def finish_migration(life: Life, waiting: int) -> None:
     # The command is refused while RabbitMQ still shows clients, which it does for up to ten seconds.
-    wait_for("that the migration accepts its finish", lambda: not life.cluster.run(quote("migration", "quorate migrate finish"), seconds=240), 120, pause=5)
-    status = life.cluster.ask("quorate migrate status")
-    life.findings.expect(status["phase"] == "finished", "the phase 'finished' after the command", status)
-    account = {row["name"]: row for row in status["account"]}
+    wait_for("that the migration accepts its finish", lambda: not life.cluster.run(quote("migration", "quorate migrate finish")), 120, pause=5)
+    # The servers have release 0.4.0, whose command can return before the end.
+    wait_for("the phase 'finished'", lambda: (status := life.cluster.ask("quorate migrate status"))["phase"] != "finished" and status, 180, pause=3)
+    account = {row["name"]: row for row in life.cluster.ask("quorate migrate status")["account"]}
     exports = account.get("exports", {})
     life.findings.expect(exports.get("stored", 0) >= waiting and exports.get("left") == 0, f"an account with {waiting} stored exports", account)
     life.rabbitmq.stop()
