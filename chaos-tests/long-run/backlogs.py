@@ -45,7 +45,9 @@ def fill_disks(life: Life) -> None:
     LOG.info("the publishers are blocked, and the operator follows 'A disk is full'")
     status = life.cluster.run(quote("troubleshooting", "quorate cluster status"))
     life.findings.expect("queue 'exports'" in status, "a status that names the queue exports", status)
-    large = [queue["name"] for queue in life.cluster.ask(quote("troubleshooting", "quorate queue list --filter 'bytes>100000000'"))["queues"]]
+    # The list ends with 4 if a full disk has left the shard of another queue without a leader.
+    listed = life.cluster.ask(quote("troubleshooting", "quorate queue list --filter 'bytes>100000000'"), codes=(0, 4))
+    large = [queue["name"] for queue in listed["queues"]]
     life.findings.expect(large == ["exports"], "exports as the only large queue", large)
     later = life.ledgers.next_number("exports")
     life.applications.start("exports-receiver")

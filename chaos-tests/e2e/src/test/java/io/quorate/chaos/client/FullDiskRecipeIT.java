@@ -70,8 +70,9 @@ class FullDiskRecipeIT {
           LIMIT,
           () -> System.nanoTime() - confirmedNanos > STAYS_BLOCKED.toNanos());
 
-      // The status has another exit code than 0 while the cluster is unhealthy.
-      String look = "set +e\n" + steps.get(0);
+      // The status has another exit code than 0 while the cluster is unhealthy. The list ends
+      // with 4 if a full disk has left the shard of another queue without a leader.
+      String look = "set +e\n" + steps.get(0) + "\ncase $? in 0 | 4) ;; *) exit 1 ;; esac";
       Await.until(
           "the status names the queue",
           LIMIT,
