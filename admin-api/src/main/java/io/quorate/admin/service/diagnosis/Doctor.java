@@ -54,8 +54,9 @@ public record Doctor(Services services, UserDefinition user, Gathering gathering
     CompletableFuture<ListSettingsResponse> settings =
         new ClusterConfiguration(services, gathering).list();
     CompletableFuture<Map<Integer, Boolean>> scraped = services.reports().all(SCRAPED, gathering);
+    // Release 0.4.0 lacks this report and asks no scraper for a login. The others tell of silence.
     CompletableFuture<Map<Integer, String>> anonymous =
-        services.reports().all(ANONYMOUS_SCRAPER, gathering);
+        services.reports().all(ANONYMOUS_SCRAPER, new Gathering(gathering.waitMs()));
     CompletableFuture<List<ChannelView>> unconfirmed =
         services.clients().channels(user, Doctor::publishesWithoutConfirms, gathering);
     CompletableFuture<List<ConsumerView>> autoAcking =
