@@ -49,7 +49,7 @@ public final class Clients {
       UserDefinition user, Predicate<ConnectionView> isChosen, Gathering gathering) {
     return reports.items(
         NodeReports.CONNECTIONS,
-        Map.of(),
+        Right.MONITORING.isOf(user) ? Map.of() : Map.of("user", user.name()),
         isChosen.and(one -> Right.seesClientsOf(user, one.user())),
         gathering);
   }

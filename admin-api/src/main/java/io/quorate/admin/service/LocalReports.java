@@ -25,7 +25,8 @@ public record LocalReports(Services services, LocalNode node) {
     reports.replyTo(
         NodeReports.EXCHANGE_TRAFFIC,
         only -> completedFuture(Traffic.countExchanges(counts(), only)));
-    reports.replyTo(NodeReports.CONNECTIONS, details -> ofConnections(this::connection));
+    reports.replyTo(
+        NodeReports.CONNECTIONS, only -> ofConnections((name, one) -> connection(name, one, only)));
     reports.replyTo(NodeReports.CHANNELS, details -> ofConnections(this::channels));
     reports.replyTo(
         NodeReports.CONSUMERS, only -> ofConnections((name, one) -> consumers(name, one, only)));
@@ -71,8 +72,14 @@ public record LocalReports(Services services, LocalNode node) {
             services.executor());
   }
 
-  private Stream<ConnectionView> connection(String name, ClientConnection connection) {
-    return Stream.of(ConnectionView.of(name, connection, counts()));
+  /**
+   * @param only can name a {@code user}, whose overview would else fetch all connections each time
+   */
+  private Stream<ConnectionView> connection(
+      String name, ClientConnection connection, Map<String, String> only) {
+    return Stream.of(connection)
+        .filter(one -> only.getOrDefault("user", one.user()).equals(one.user()))
+        .map(one -> ConnectionView.of(name, one, counts()));
   }
 
   private Stream<ChannelView> channels(String name, ClientConnection connection) {
