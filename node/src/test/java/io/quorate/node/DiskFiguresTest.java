@@ -43,6 +43,7 @@ class DiskFiguresTest extends NodeFixture {
     String ofCommand = new CommandCalls(node).succeed("cluster status --output json");
     for (String json : List.of(ofCommand, callApi("GET", "quorate/v1/cluster", "").body())) {
       JsonObject status = JsonParser.parseString(json).getAsJsonObject();
+      assertThat(status.getAsJsonArray("unknown_disks")).isEmpty();
       JsonObject disk = status.getAsJsonArray("disks").get(0).getAsJsonObject();
       assertThat(disk.get("queue_bytes").getAsLong()).isBetween(3L << 20, 4L << 20);
       assertThat(disk.getAsJsonArray("queues").asList())

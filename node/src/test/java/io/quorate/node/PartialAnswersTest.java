@@ -101,6 +101,8 @@ class PartialAnswersTest {
     nodes.node(3).close();
     awaitAsserted(
         () -> assertThat(api.get("quorate/v1/cluster").toString()).contains("\"reachable\":false"));
+    awaitAsserted(
+        () -> assertThat(api.get("quorate/v1/cluster").get("unknown_disks")).hasToString("[3]"));
     Map<String, Answer> degraded = askAgain(healthy, questions);
     List<String> wrong = compare("with a node down", healthy, degraded);
     assertThat(questions.send("DELETE", "connections/username/nobody").error())

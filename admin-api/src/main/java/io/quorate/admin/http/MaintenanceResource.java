@@ -36,7 +36,8 @@ record MaintenanceResource(Services services) implements Routes.Resource {
       int nodesToLose,
       List<NodeHealth> nodes,
       List<GroupHealth> groups,
-      List<Disk> disks) {}
+      List<Disk> disks,
+      List<Integer> unknownDisks) {}
 
   record NodeHealth(int id, String name, boolean reachable, String state, String version) {}
 
@@ -104,7 +105,8 @@ record MaintenanceResource(Services services) implements Routes.Resource {
         status.getNodesToLose(),
         status.getNodesList().stream().map(this::nodeHealth).toList(),
         groups.stream().map(MaintenanceResource::groupHealth).toList(),
-        status.getDisksList());
+        status.getDisksList(),
+        status.getUnknownDisksList());
   }
 
   private NodeHealth nodeHealth(Node node) {

@@ -72,6 +72,10 @@ public final class ClusterSummary {
     List<Problem> named = new ArrayList<>();
     List<DiskForecast> disks = status.disks();
     disks.forEach(disk -> response.addDisks(toMessage(disk)));
+    status.nodes().stream()
+        .map(ClusterStatus.Node::id)
+        .filter(node -> disks.stream().noneMatch(disk -> disk.node() == node))
+        .forEach(response::addUnknownDisks);
     boolean isAvailable = all.stream().allMatch(this::isAvailable);
     for (Problem problem : problems) {
       if (problem.kind() == Kind.NODE_UNREACHABLE && isAvailable) {
