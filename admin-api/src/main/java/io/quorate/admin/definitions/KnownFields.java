@@ -18,12 +18,6 @@ import java.util.TreeSet;
  */
 final class KnownFields {
 
-  private static final List<String> OF_RULES =
-      List.of("pattern", "apply-to", "priority", "definition");
-
-  private static final List<String> OF_METADATA =
-      List.of("description", "tags", "default_queue_type", DefinitionsReader.PROTECTED);
-
   /** The fields of the items, by the sections that are read. */
   private static final Map<String, List<String>> OF_ITEMS =
       Map.of(
@@ -130,11 +124,11 @@ final class KnownFields {
     JsonObject json = item.json();
     check(section, json, Objects.requireNonNull(OF_ITEMS.get(section)), line);
     if (section.equals("vhosts") && json.get("metadata") instanceof JsonObject metadata) {
-      check("the metadata of vhosts", metadata, OF_METADATA, line);
+      check("the metadata of vhosts", metadata, VhostItem.OF_METADATA, line);
     } else if (section.equals("parameters")
         && item.text("component", "").equals(DefinitionsReader.OPERATOR_POLICY)
         && json.get("value") instanceof JsonObject rule) {
-      check("operator policies", rule, OF_RULES, line);
+      check("operator policies", rule, PolicyItem.FIELDS, line);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.quorate.admin.definitions;
 
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -8,6 +9,10 @@ import java.util.function.Consumer;
 
 /** A policy as RabbitMQ's JSON has it, in a file or in a request. */
 public record PolicyItem(JsonItem item, Consumer<String> warnings) {
+
+  /** The fields that {@link #toPolicy} reads. */
+  public static final List<String> FIELDS =
+      List.of("pattern", "apply-to", "priority", "definition");
 
   /** Throws {@link IllegalArgumentException} if the item is invalid. */
   public PolicyDefinition toPolicy(String vhost, String name, boolean isOperator) {

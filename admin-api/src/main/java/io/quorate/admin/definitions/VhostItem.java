@@ -3,11 +3,16 @@ package io.quorate.admin.definitions;
 import com.google.gson.JsonPrimitive;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import java.util.List;
 
 /** A virtual host as RabbitMQ's JSON has it, in a file or in a request. */
 public record VhostItem(JsonItem item) {
 
   static final String RETRY_COUNTS = "retry_counts";
+
+  /** The fields that are read in the object {@code metadata}. */
+  public static final List<String> OF_METADATA =
+      List.of("description", "tags", "default_queue_type", DefinitionsReader.PROTECTED);
 
   /** What the item does not name stays as it is. */
   public VhostDefinition applyTo(VhostDefinition old) {

@@ -3,6 +3,7 @@ package io.quorate.admin.http;
 import static io.quorate.admin.service.Right.ADMINISTRATOR;
 
 import io.quorate.admin.definitions.JsonItem;
+import io.quorate.admin.definitions.PolicyItem;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
@@ -128,9 +129,7 @@ record ParameterResource(Services services) implements Routes.Resource {
     requireAdministrator(call);
     JsonItem body = call.body().require("value");
     if (call.path("component").equals(OPERATOR_POLICY)) {
-      call.input()
-          .checkFields(
-              body.item("value"), List.of("pattern", "definition", "priority", "apply-to"));
+      call.input().checkFields(body.item("value"), PolicyItem.FIELDS);
       return new PolicyResource(services, true).put(call, call.path("name"), body.item("value"));
     }
     boolean isNew = all(call).isEmpty();

@@ -138,10 +138,7 @@ record VhostResource(Services services) implements Routes.Resource {
 
   private CompletableFuture<Boolean> put(Call call) {
     call.input().checkFields(call.body().item("limits"), VhostDefinition.LIMITS);
-    call.input()
-        .checkFields(
-            call.body().item("metadata"),
-            List.of("description", "tags", "default_queue_type", "protected_from_deletion"));
+    call.input().checkFields(call.body().item("metadata"), VhostItem.OF_METADATA);
     return services
         .accounts()
         .putVhost(
