@@ -171,7 +171,7 @@ public final class HttpApi implements AutoCloseable {
     return cors.allowedMethods(
             Set.of(HttpMethod.GET, HttpMethod.PUT, HttpMethod.POST, HttpMethod.DELETE))
         .allowedHeaders(Set.of("authorization", "content-type", "x-reason"))
-        .exposedHeader(Incomplete.HEADER);
+        .exposedHeaders(Set.of(Incomplete.HEADER, Warnings.HEADER));
   }
 
   // ---- a call
