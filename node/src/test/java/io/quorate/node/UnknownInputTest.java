@@ -209,6 +209,25 @@ class UnknownInputTest {
   }
 
   @Test
+  void aBodyThatNamesSomethingElseThanItsPathIsNotIgnored() throws Exception {
+    assertThat(warnings("PUT", "queues/%2F/copy", "{'vhost':'shop','name':'orders'}"))
+        .isEqualTo(
+            "2; the field 'vhost' has no effect: expected '/' as in the path, got \"shop\""
+                + "; the field 'name' has no effect: expected 'copy' as in the path, got \"orders\"");
+    assertThat(warnings("PUT", "users/copy", "{'username':'ann','password':'a','tags':''}"))
+        .contains("'username' has no effect: expected 'copy'");
+    assertThat(warnings("PUT", "queues/%2F/copy", "{'vhost':'','name':''}")).isEmpty();
+    assertThat(warnings("DELETE", "queues/%2F/copy/contents?if-empty=False", "{'name':'copy'}"))
+        .startsWith("1; unknown parameter 'if-empty'");
+
+    String rule = "{'pattern':'^none$','definition':{'max-length':1},'%s':'other'}";
+    for (String field : List.of("vhost", "name")) {
+      assertRefused(
+          "PUT", "quorate/v1/policies/%2F/copy", rule.formatted(field), "field '" + field + "'");
+    }
+  }
+
+  @Test
   void aPolicyGetsTheWarningsOfTheCommandLine() throws Exception {
     String rule = "{'pattern':'^none$','apply-to':'exchanges','definition':{'max-length':1}}";
     for (String path : List.of("policies/%2F/idle", "quorate/v1/policies/%2F/idle")) {

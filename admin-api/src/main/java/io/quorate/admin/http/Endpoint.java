@@ -78,6 +78,12 @@ record Endpoint(
     return operation.cost() == Operation.Cost.FILE;
   }
 
+  /** Such as {@code queue} for {@code /queues/:vhost/:queue/contents}; empty without one. */
+  String lastNamedPart() {
+    int colon = path.lastIndexOf(':');
+    return colon < 0 ? "" : path.substring(colon + 1).split("/", 2)[0];
+  }
+
   List<String> fieldNames() {
     return names(body);
   }

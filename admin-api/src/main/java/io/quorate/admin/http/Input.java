@@ -48,6 +48,19 @@ record Input(Endpoint endpoint, Warnings warnings) {
           "username",
           "vhost");
 
+  /** Those of them that name what the path names. */
+  private static final List<String> REPEATS_OF_PATH =
+      List.of(
+          "vhost",
+          "name",
+          "user",
+          "username",
+          "queue",
+          "exchange",
+          "component",
+          "source",
+          "destination");
+
   /** RabbitMQ's console sends these inputs beside the field that it has made of them. */
   private static final Map<String, String> COPIED_TO =
       Map.of(
@@ -139,7 +152,7 @@ record Input(Endpoint endpoint, Warnings warnings) {
     if (endpoint.isOwn() || !PARAMETERS_OF_TOOLS.contains(name)) {
       refuseSlip("parameter", name, endpoint.parameterNames());
       refuseMisplaced("parameter", name, endpoint.fieldNames(), "in the body");
-      refuseSafeguard("parameter", name, !value.equals("false"));
+      refuseSafeguard("parameter", name, !value.equalsIgnoreCase("false"));
       doubt(unknown("parameter", name, endpoint.parameterNames()));
     }
   }
@@ -169,6 +182,29 @@ record Input(Endpoint endpoint, Warnings warnings) {
       if (isSet || endpoint.isOwn()) {
         doubt(unknown("field", name, known));
       }
+    }
+    if (endpoint.isChange()) {
+      REPEATS_OF_PATH.stream()
+          .filter(name -> body.has(name) && !known.contains(name))
+          .forEach(name -> checkRepeat(name, body.json().get(name), call.path()));
+    }
+  }
+
+  /** The path decides what is changed, so an item that is sent to another path is copied there. */
+  private void checkRepeat(String name, JsonElement value, Map<String, String> path) {
+    String part =
+        switch (name) {
+          case "name" -> endpoint.lastNamedPart();
+          case "username" -> "user";
+          default -> name;
+        };
+    String meant = path.get(part);
+    if (meant != null
+        && isSet(value)
+        && !(value.isJsonPrimitive() && value.getAsString().equals(meant))) {
+      doubt(
+          "the field '%s' has no effect: expected %s as in the path, got %s"
+              .formatted(name, quoted(meant), JsonItem.shortened(value)));
     }
   }
 
