@@ -19,6 +19,9 @@ public final class NameSet {
   private static final char BEGIN = 0xFDD2;
   private static final char END = 0xFDD3;
 
+  /** No resource has an empty name. */
+  private static final String ALL = "" + ONE + ANY;
+
   private static final int MAX_LENGTH = 1024;
   private static final int MAX_FORMS = 128;
 
@@ -61,8 +64,8 @@ public final class NameSet {
   public boolean isOtherwiseIn(List<NameSet> others) {
     return forms.stream()
         .filter(form -> !isLiteral(form))
-        .map(form -> form.equals("" + ANY) ? "" + ONE + ANY : form) // no resource has no name
-        .allMatch(form -> others.stream().anyMatch(other -> other.contains(form)));
+        .allMatch(
+            form -> others.stream().anyMatch(other -> other.contains(form) || other.contains(ALL)));
   }
 
   private static boolean isLiteral(String form) {

@@ -37,6 +37,7 @@ class NameSetTest {
           -own$;                  .*-own$;                      true
           ^q7$;                   ^q[0-9]$;                     true
           .*;                     ^.+$;                         true
+          jobs;                   .+;                           true
           (?i)x;                  ^.*$;                         true
           team\\.;                ^team\\.;                     false
           ^team.;                 ^team\\.;                     false
