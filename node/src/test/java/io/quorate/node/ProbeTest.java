@@ -36,7 +36,10 @@ class ProbeTest {
           curl -fs -m 0.3 URL/silent                      | 28 | curl: no whole reply within 0.3 s
           curl -fs4 --connect-timeout 60 URL/ready        |  0 | body of /ready
           curl --max-time soon URL/ready                  |  2 | .*expected a positive number.*
-          curl --retry 3 URL/ready                        |  2 | .*does not know --retry 3
+          curl -fs --retry 3 URL/ready                    |  0 | body of /ready
+          curl -fs --retry 1 URL/login                    | 22 | (curl: the server replied with 401\\s*){2}
+          wget --tries=2 URL/login                        | 22 | (wget: the server replied with 401\\s*){2}
+          wget --tries=0 URL/ready                        |  2 | .*does not know --tries 0
           curl -w %{time_total} URL/ready                 |  2 | .*does not know -w .*
           curl --proxy-user a:b URL/ready                 |  2 | .*does not know --proxy-user
           wget -qO- URL/moved                             |  0 | body of /ready
