@@ -380,6 +380,8 @@ class QuorateTest {
     cluster.state.elect(0, 3);
     assertThat(cluster.quorateAt(3, "node", "drain", "2", "--wait", "100ms").err())
         .startsWith("quorate: node 2 must not stop, since no node may fail; ");
+    assertThat(cluster.quorateAt(3, "node", "drain", "2", "--wait", "5s", "--plan").err())
+        .isEqualTo("quorate: node 2 must not stop, since no node may fail\n");
     assertThat(cluster.quorateAt(3, "node", "remove", "2").err())
         .startsWith("quorate: node 2 must stay: no other node can take its place");
     assertThat(cluster.quorateAt(3, "node", "remove", "2", "--force", "--wait", "100ms").err())

@@ -24,6 +24,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -33,18 +34,25 @@ import org.jspecify.annotations.Nullable;
 record HealthResource(Services services, LocalNode local, @Nullable ServerTls tls)
     implements Routes.Resource {
 
+  /**
+   * @param incomplete the nodes and shards for which a check that passes cannot speak
+   */
   record StatusView(
       String status,
       @Nullable Integer port,
       @Nullable String protocol,
       @Nullable List<String> protocols,
       @Nullable Integer connections,
-      @Nullable Integer limit) {}
+      @Nullable Integer limit,
+      @Nullable List<String> incomplete) {}
 
   /** Each check adds its own details. */
   record FailedCheckView(String status, String reason) {}
 
-  private static final StatusView OK = new StatusView("ok", null, null, null, null, null);
+  private static final StatusView OK = new StatusView("ok", null, null, null, null, null, null);
+
+  /** It outlasts an election, and ends before a client gives up, which so learns the reason. */
+  private static final long CATALOG_MS = 5_000;
 
   @Override
   public void addTo(Routes routes) {
@@ -71,7 +79,7 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
         check(
             routes,
             name,
-            Operation.CHECK_HEALTH,
+            Operation.GET_OVERVIEW, // the reply has names, so the login needs recent users
             "all replicated queues have a leader",
             this::leaders);
       }
@@ -83,13 +91,12 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
         Operation.CHECK_HEALTH,
         "this node has no alarm",
         this::localAlarms);
-    // a virtual host is in the catalog, so none can be down by itself; liveness probes use it
     check(
         routes,
         "virtual-hosts",
         Operation.CHECK_HEALTH,
         "all virtual hosts run",
-        call -> unlessStalled(HealthCheck.LIVENESS));
+        this::virtualHosts);
     check(
         routes,
         "node-is-quorum-critical",
@@ -155,18 +162,46 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
     if (!stalls.isEmpty()) {
       throw HttpError.unavailable(stalls);
     }
+    requireLeaders();
     return services
         .broker()
         .refreshCatalog()
-        .thenApply(
-            refreshed -> {
-              for (Group group : services.status().groups()) {
-                if (group.leader() == null) {
-                  throw HttpError.unavailable(group.name() + " has no leader");
-                }
+        .copy()
+        .orTimeout(CATALOG_MS, TimeUnit.MILLISECONDS)
+        .handleAsync(
+            (refreshed, failure) -> {
+              requireLeaders();
+              if (failure != null) {
+                throw HttpError.unavailable("the leader of the catalog group does not reply");
               }
               return OK;
-            });
+            },
+            services.executor());
+  }
+
+  private void requireLeaders() {
+    List<Integer> leaderless = findLeaderless();
+    if (!leaderless.isEmpty()) {
+      throw HttpError.unavailable(describeLeaderless(leaderless.get(0)));
+    }
+  }
+
+  /** The numbers of the groups without a leader, the catalog first. */
+  private List<Integer> findLeaderless() {
+    return services.status().groups().stream()
+        .filter(group -> group.leader() == null)
+        .map(Group::id)
+        .toList();
+  }
+
+  /** It has only numbers, since some checks need no login. */
+  private String describeLeaderless(int group) {
+    return Group.name(group)
+        + " has no leader"
+        + services.status().nodes().stream()
+            .filter(node -> !node.reachable())
+            .map(node -> "; node " + node.id() + " does not reply")
+            .collect(Collectors.joining());
   }
 
   /** Some checks need no login, and the others none for the virtual host of a stuck queue. */
@@ -177,18 +212,25 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
         .collect(Collectors.joining("; "));
   }
 
-  private CompletableFuture<Reply> unlessStalled(HealthCheck check) {
-    String stalls = stalls(check);
-    return stalls.isEmpty() ? healthy(OK) : failed(stalls);
+  /** Liveness probes use it, and must not restart the last node. So it only names what is down. */
+  private CompletableFuture<Reply> virtualHosts(Call call) {
+    String stalls = stalls(HealthCheck.LIVENESS);
+    if (!stalls.isEmpty()) {
+      return failed(stalls);
+    }
+    findLeaderless().stream().filter(group -> group >= 0).forEach(call.gathering()::missShard);
+    return passed(call);
   }
 
   private CompletableFuture<Reply> leaders(Call call) {
     Predicate<String> names = Listing.search(call.path("pattern"));
-    Set<Integer> leaderless =
-        services.status().groups().stream()
-            .filter(group -> group.leader() == null)
-            .map(Group::id)
-            .collect(Collectors.toSet());
+    List<Integer> leaderless = findLeaderless().stream().filter(group -> group >= 0).toList();
+    if (!leaderless.isEmpty() && !services.broker().isCatalogCurrent()) {
+      // An old catalog may lack queues, and may have a user who was deleted since.
+      return failed(
+          describeLeaderless(leaderless.get(0))
+              + "; this node cannot name the queues, since its catalog may be out of date");
+    }
     List<JsonObject> queues =
         services.queuesVisibleTo(call.user()).stream()
             .filter(queue -> queue.ref().replicated() && leaderless.contains(queue.ref().shard()))
@@ -202,23 +244,33 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
   }
 
   private CompletableFuture<Reply> alarms(Call call) {
-    return alarms(services.status().nodes());
+    return alarms(services.status().nodes(), call);
   }
 
   private CompletableFuture<Reply> localAlarms(Call call) {
     return alarms(
         services.status().nodes().stream()
             .filter(node -> node.id() == services.status().nodeId())
-            .toList());
+            .toList(),
+        call);
   }
 
-  private static CompletableFuture<Reply> alarms(List<ClusterStatus.Node> nodes) {
+  private static CompletableFuture<Reply> alarms(List<ClusterStatus.Node> nodes, Call call) {
     List<JsonObject> alarms = new ArrayList<>();
     for (ClusterStatus.Node node : nodes) {
+      if (!node.reachable()) {
+        call.gathering().missNode(node.id());
+      }
       node.alarms()
           .forEach(alarm -> alarms.add(Json.object("node", node.name(), "resource", alarm)));
     }
-    return alarms.isEmpty() ? healthy(OK) : failed("alarms block publishers", "alarms", alarms);
+    return alarms.isEmpty() ? passed(call) : failed("alarms block publishers", "alarms", alarms);
+  }
+
+  private static CompletableFuture<Reply> passed(Call call) {
+    List<String> missing = call.gathering().missing();
+    return healthy(
+        missing.isEmpty() ? OK : new StatusView("ok", null, null, null, null, null, missing));
   }
 
   private static CompletableFuture<Reply> healthy(StatusView status) {
@@ -233,9 +285,16 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
 
   /** Whether shards would lose their majority with this node. As in RabbitMQ, one alone passes. */
   private CompletableFuture<Reply> quorumCritical(Call call) {
+    return services
+        .status()
+        .findSilent()
+        .thenComposeAsync(this::quorumCriticalWithout, services.executor());
+  }
+
+  private CompletableFuture<Reply> quorumCriticalWithout(Set<Integer> silent) {
     int self = services.status().nodeId();
     List<JsonObject> critical = new ArrayList<>();
-    for (Redundancy.Quorum group : Redundancy.of(services.status()).needing(self)) {
+    for (Redundancy.Quorum group : Redundancy.of(services.status()).without(silent).needing(self)) {
       if (services.status().nodes().size() > 1) {
         String name = Group.name(group.group());
         critical.add(
@@ -258,7 +317,7 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
       throw HttpError.badRequest("invalid port: expected a number, got " + call.path("port"));
     }
     return open.contains(port)
-        ? healthy(new StatusView("ok", port, null, null, null, null))
+        ? healthy(new StatusView("ok", port, null, null, null, null, null))
         : failed("no listener on this port", "missing", port, "ports", open);
   }
 
@@ -269,7 +328,7 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
     List<String> missing =
         Stream.of(given.split(",", -1)).filter(one -> !open.contains(listenerOf(one))).toList();
     return missing.isEmpty()
-        ? healthy(new StatusView("ok", null, given, open, null, null))
+        ? healthy(new StatusView("ok", null, given, open, null, null, null))
         : failed("no listener for this protocol", "missing", missing, "protocols", open);
   }
 
@@ -285,11 +344,20 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
     };
   }
 
-  /** Whether this node accepts clients. */
+  /** Whether this node accepts clients. One that reaches no majority cannot serve them. */
   private CompletableFuture<Reply> ready(Call call) {
-    return local.listeners().stream().anyMatch(one -> one.protocol().matches("amqp(/ssl)?"))
-        ? unlessStalled(HealthCheck.ROUTING)
-        : failed("the node does not accept clients yet");
+    if (local.listeners().stream().noneMatch(one -> one.protocol().matches("amqp(/ssl)?"))) {
+      return failed("the node does not accept clients yet");
+    }
+    String stalls = stalls(HealthCheck.ROUTING);
+    if (!stalls.isEmpty()) {
+      return failed(stalls);
+    }
+    return findLeaderless().stream()
+        .filter(group -> group < 0)
+        .findFirst()
+        .map(catalog -> failed(describeLeaderless(catalog)))
+        .orElseGet(() -> healthy(OK));
   }
 
   private CompletableFuture<Reply> allNodes(Call call) {
@@ -309,7 +377,7 @@ record HealthResource(Services services, LocalNode local, @Nullable ServerTls tl
         .thenCompose(
             open ->
                 open.size() < limit
-                    ? healthy(new StatusView("ok", null, null, null, open.size(), limit))
+                    ? healthy(new StatusView("ok", null, null, null, open.size(), limit, null))
                     : failed(
                         "the node has the maximum number of connections",
                         "connections",

@@ -24,7 +24,9 @@ import io.quorate.raftqueue.system.PlainText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
@@ -46,7 +48,7 @@ public final class ClusterSummary {
   /** With what is wrong, in sentences. */
   public GetStatusResponse of(List<Shard> all) {
     List<Problem> problems = status.problems();
-    Redundancy redundancy = Redundancy.of(status);
+    Redundancy redundancy = Redundancy.of(status).without(findSilent(all));
     List<Shard> shards = all.stream().filter(g -> g.getId() != GroupViews.CATALOG).toList();
     GetStatusResponse.Builder response =
         GetStatusResponse.newBuilder()
@@ -145,6 +147,20 @@ public final class ClusterSummary {
         }
       }
     }
+  }
+
+  /** The nodes of which no replica has replied, although their links may still be up. */
+  static Set<Integer> findSilent(List<Shard> groups) {
+    Map<Boolean, Set<Integer>> byReply =
+        groups.stream()
+            .flatMap(group -> group.getReplicasList().stream())
+            .collect(
+                Collectors.partitioningBy(
+                    Replica::getReachable,
+                    Collectors.mapping(Replica::getNode, Collectors.toSet())));
+    Set<Integer> silent = new HashSet<>(byReply.getOrDefault(false, Set.of()));
+    silent.removeAll(byReply.getOrDefault(true, Set.of()));
+    return silent;
   }
 
   /** Until a node has found out which messages it lacks, the total of its copy leaves them out. */

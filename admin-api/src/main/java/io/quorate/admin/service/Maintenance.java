@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -40,8 +41,10 @@ public final class Maintenance {
   private final GroupViews groups;
   private final Broker broker;
   private final ClusterStatus status;
+  private final Executor executor;
 
-  Maintenance(GroupViews groups, Broker broker, ClusterStatus status) {
+  Maintenance(GroupViews groups, Broker broker, ClusterStatus status, Executor executor) {
+    this.executor = executor;
     this.groups = groups;
     this.broker = broker;
     this.status = status;
@@ -78,11 +81,15 @@ public final class Maintenance {
    * change.
    */
   public CompletableFuture<SetNodeStateResponse> setNodeState(SetNodeStateRequest request) {
-    return onMembership(current -> setNodeState(request, current), MAX_ATTEMPTS);
+    return status
+        .findSilent()
+        .thenComposeAsync(
+            silent -> onMembership(current -> setNodeState(request, current, silent), MAX_ATTEMPTS),
+            executor);
   }
 
   private CompletableFuture<SetNodeStateResponse> setNodeState(
-      SetNodeStateRequest request, Membership current) {
+      SetNodeStateRequest request, Membership current, Set<Integer> silent) {
     if (!request.hasNode()) {
       throw new RefusedException(Reason.COMMAND_INVALID, "missing node: expected its number");
     }
@@ -109,7 +116,7 @@ public final class Maintenance {
               .formatted(
                   request.getNode(), current.present().stream().map(Membership.Node::id).toList()));
     }
-    Redundancy now = Redundancy.of(status);
+    Redundancy now = Redundancy.of(status).without(silent);
     SetNodeStateResponse.Builder response =
         SetNodeStateResponse.newBuilder()
             .setNode(node.id())

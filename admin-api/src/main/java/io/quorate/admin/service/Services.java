@@ -75,7 +75,7 @@ public record Services(
         new AdminLogin(settings, broker, key, hasUsers),
         groups,
         new ClusterSummary(broker, status),
-        new Maintenance(groups, broker, status),
+        new Maintenance(groups, broker, status, executor),
         new QueueStatsCollector(groups, broker, executor),
         new QueueProblems(broker.catalog(), broker.trash()),
         reports,

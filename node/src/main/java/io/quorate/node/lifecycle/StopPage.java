@@ -39,7 +39,7 @@ public record StopPage(Health health, PageWorker worker) implements Route {
     }
     return wantsTurn
         ? turn.begin().thenApply(attempt -> worker.guard(any -> page(turn.decide(attempt))))
-        : completedFuture(worker.guard(any -> page(turn.advise())));
+        : turn.advise().thenApply(advice -> worker.guard(any -> page(advice.get())));
   }
 
   private static CompletableFuture<PageSource> fixed(Page page) {

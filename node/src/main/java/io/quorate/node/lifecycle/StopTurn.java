@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -138,9 +139,15 @@ final class StopTurn {
     return isWithin(askedNanos, REQUEST) ? Intent.WAITS : Intent.STAYS;
   }
 
-  /** Says whether the majorities can spare this node now, and takes no turn. */
-  Advice advise() {
-    return Advice.of(Redundancy.of(status), status.nodeId());
+  /**
+   * Asks who is there, and takes no turn. The result says whether the majorities can spare this
+   * node, and may wait for a lock.
+   */
+  CompletableFuture<Supplier<Advice>> advise() {
+    return status
+        .findSilent()
+        .thenApply(
+            silent -> () -> Advice.of(Redundancy.of(status).without(silent), status.nodeId()));
   }
 
   /** Asks the other nodes, and never fails. The caller passes the result to {@link #decide}. */

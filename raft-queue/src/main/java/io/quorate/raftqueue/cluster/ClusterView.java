@@ -23,6 +23,7 @@ import io.quorate.raftqueue.cluster.recovery.RecoveryOrders;
 import io.quorate.raftqueue.fitness.Ailment;
 import io.quorate.raftqueue.limits.Alarm;
 import io.quorate.raftqueue.link.PeerLink;
+import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.shard.ReplicaDigest;
 import io.quorate.raftqueue.shard.ShardReplica;
 import java.time.Duration;
@@ -35,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The cluster as this node sees it. Thread-safe. */
@@ -115,6 +117,18 @@ record ClusterView(
                     release(node.id()),
                     Alarm.labels(alarms(node.id()))))
         .toList();
+  }
+
+  @Override
+  public CompletableFuture<Set<Integer>> findSilent() {
+    List<Integer> others = nodes().stream().map(Node::id).filter(node -> node != nodeId()).toList();
+    // Nodes of all releases reply to this question.
+    return NodeRpc.gather(others, node -> peers.rpc().replicaStatus(node, RaftGroup.CATALOG))
+        .thenApply(
+            replies ->
+                others.stream()
+                    .filter(node -> !replies.containsKey(node))
+                    .collect(Collectors.toSet()));
   }
 
   /** Flow control knows only those that block publishers. */

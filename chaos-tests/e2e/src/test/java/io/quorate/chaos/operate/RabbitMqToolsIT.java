@@ -158,7 +158,7 @@ class RabbitMqToolsIT {
             "no effect: 64",
             "full disk: 74",
             "no output: 1",
-            "No node has an alarm",
+            "No node reports an alarm",
             "leads: -.",
             "no node: 69");
   }

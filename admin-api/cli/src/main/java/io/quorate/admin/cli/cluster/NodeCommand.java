@@ -133,8 +133,12 @@ public final class NodeCommand extends CommandGroup {
       if (awaitsJobs) {
         NodeJobs.requireSupport(status.read());
       }
-      set(change(plan, node, NodeState.NODE_STATE_DRAINING).setForce(force), "is draining");
+      SetNodeStateResponse reply =
+          set(change(plan, node, NodeState.NODE_STATE_DRAINING).setForce(force), "is draining");
       if (plan || !waits) {
+        if (reply.getNodesToLose() == 0 && !reply.getMayStop()) {
+          beginNotes().show(mustNotStop(node));
+        }
         return;
       }
       if (awaitsJobs) {
@@ -252,7 +256,11 @@ public final class NodeCommand extends CommandGroup {
     return status.getNodesList().stream()
             .noneMatch(node -> node.getId() == number && !node.getMayStop())
         ? null
-        : "node %d must not stop, since no node may fail".formatted(number);
+        : mustNotStop(number);
+  }
+
+  private static String mustNotStop(int node) {
+    return "node %d must not stop, since no node may fail".formatted(node);
   }
 
   /**
@@ -305,9 +313,10 @@ public final class NodeCommand extends CommandGroup {
     return root.call(ClusterServiceGrpc.getSetNodeStateMethod(), change.build());
   }
 
-  private void set(SetNodeStateRequest.Builder change, String done) {
+  private SetNodeStateResponse set(SetNodeStateRequest.Builder change, String done) {
     SetNodeStateResponse reply = request(change);
     root.print(reply, out -> print(reply, change.getPlan(), done, out));
+    return reply;
   }
 
   private static void print(

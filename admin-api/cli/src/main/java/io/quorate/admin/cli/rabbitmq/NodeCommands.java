@@ -4,6 +4,7 @@ import static io.quorate.admin.cli.rabbitmq.NodeApi.path;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import io.quorate.admin.Incomplete;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -21,7 +22,7 @@ final class NodeCommands {
   static void addTo(Map<String, Consumer<Invocation>> all) {
     all.put("status [--unit]", NodeCommands::status);
     all.put("enable_feature_flag NAME [--opt-in] [--experimental]", NodeCommands::enable);
-    all.put("check_alarms", call -> check(call, "alarms", "No node has an alarm"));
+    all.put("check_alarms", call -> check(call, "alarms", "No node reports an alarm"));
     all.put(
         "check_if_node_is_quorum_critical",
         call ->
@@ -67,8 +68,16 @@ final class NodeCommands {
   }
 
   private static void check(Invocation call, String name, String success) {
-    call.api().get("health/checks/" + name);
-    call.printer().println(call.printer().isJson() ? "{\"result\":\"ok\"}" : success);
+    NodeApi.Response reply = call.api().send("GET", "health/checks/" + name, null);
+    JsonObject result = new JsonObject();
+    result.addProperty("result", "ok");
+    JsonElement incomplete = reply.require().getAsJsonObject().get(Incomplete.FIELD);
+    if (incomplete != null) {
+      result.add(Incomplete.FIELD, incomplete);
+    }
+    String missing = reply.missing();
+    String text = missing == null ? success : success + ", but " + Incomplete.describe(missing);
+    call.printer().println(call.printer().isJson() ? result.toString() : text);
   }
 
   private static void enable(Invocation call) {
@@ -80,6 +89,13 @@ final class NodeCommands {
     changeState(call, "active", "draining");
     JsonElement id = self(call).get("id");
     await(call, () -> !leadsAGroup(call, id), "the node is draining, but still leads queues");
+    NodeApi.Response check = askForSpareReplicas(call);
+    if (check.status() == 503) {
+      throw new CommandFailure(
+          CommandFailure.UNAVAILABLE,
+          "the node is draining, but must not stop: queues would have no majority without it");
+    }
+    check.require();
     call.printer()
         .warn(
             "the node has given up its leaders and leaves new jobs to other nodes, but keeps its clients until it stops");
@@ -126,14 +142,18 @@ final class NodeCommands {
   }
 
   private static void awaitSpareReplicas(Invocation call) {
+    askForSpareReplicas(call).require();
+  }
+
+  /** Returns the first reply that is no 503, or the last one within the time of the command. */
+  private static NodeApi.Response askForSpareReplicas(Invocation call) {
     call.printer().announce("Waiting until all queues have a majority without this node");
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(call.line().timeoutMs());
     while (true) {
       NodeApi.Response check =
           call.api().send("GET", "health/checks/node-is-quorum-critical", null);
       if (check.status() != 503 || System.nanoTime() - end > 0) {
-        check.require();
-        return;
+        return check;
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
     }

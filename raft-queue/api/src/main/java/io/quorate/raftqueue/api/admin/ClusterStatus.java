@@ -12,6 +12,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The cluster as one node sees it. Thread-safe; nothing here blocks. */
@@ -26,6 +27,18 @@ public interface ClusterStatus {
   /** Whether a node takes part and can be reached from this one. */
   default boolean isReachable(int node) {
     return nodes().stream().anyMatch(other -> other.id() == node && other.reachable());
+  }
+
+  /**
+   * Asks all nodes, and returns those that have not replied within a second. A link to a frozen
+   * node stays up for longer, so advice to stop a node needs this. Never fails.
+   */
+  default CompletableFuture<Set<Integer>> findSilent() {
+    return CompletableFuture.completedFuture(
+        nodes().stream()
+            .filter(node -> !node.reachable())
+            .map(Node::id)
+            .collect(Collectors.toSet()));
   }
 
   /**
