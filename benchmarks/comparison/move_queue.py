@@ -130,7 +130,7 @@ class Consumer:
 def _show(cluster: Quorate) -> dict[str, object]:
     told = cluster.cli("queue", "show", QUEUE, "--output", "json")
     try:
-        return dict(json.loads(told)["queue"])
+        return dict(json.JSONDecoder().raw_decode(told)[0]["queue"])  # a note on a silent shard may follow
     except (ValueError, KeyError):
         raise Failure(f"expected the queue, got {told.strip()[:400]}") from None
 

@@ -53,7 +53,7 @@ def lose_server(life: Life) -> None:
         nodes = {node["id"]: (node["host"], node["state"]) for node in life.cluster.status()["nodes"]}
         life.findings.expect(len(nodes) == 3 and nodes.get(dead.number) == (dead.address, "active"), f"three nodes, with node {dead.number} active", nodes)
         # The new node has to serve the waiting messages from its own copy.
-        shard = life.cluster.ask(f"quorate queue show exports --vhost {VHOST}")["queue"]["shard"]
+        shard = life.cluster.ask(f"quorate queue show exports --vhost {VHOST}", codes=(0, 4))["queue"]["shard"]
         life.cluster.run(quote("admin", "quorate shard transfer-leader 0 2", {" 0 2": f" {shard} {dead.number}"}))
 
 

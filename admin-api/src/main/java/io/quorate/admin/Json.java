@@ -13,6 +13,7 @@ import com.google.gson.annotations.SerializedName;
 import com.google.gson.reflect.TypeToken;
 import com.google.gson.stream.JsonReader;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Internal;
 import com.google.protobuf.Message;
 import java.io.IOException;
 import java.io.Reader;
@@ -183,6 +184,23 @@ public final class Json {
       }
     }
     return "";
+  }
+
+  /** The fields that {@link #fieldsOf} can give for a record or a protobuf message. */
+  public static List<String> names(Class<?> type) {
+    if (Message.class.isAssignableFrom(type)) {
+      Message empty = Internal.getDefaultInstance(type.asSubclass(Message.class));
+      return empty.getDescriptorForType().getFields().stream()
+          .map(FieldDescriptor::getName)
+          .toList();
+    }
+    return FIELDS.get(type).stream()
+        .flatMap(
+            field ->
+                field.isInline()
+                    ? names(field.accessor().getReturnType()).stream()
+                    : Stream.of(field.name()))
+        .toList();
   }
 
   private static Field field(RecordComponent component) {

@@ -11,8 +11,11 @@ import com.google.gson.JsonPrimitive;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.quorate.admin.cli.Quorate;
 import io.quorate.node.Questions.Answer;
 import io.quorate.node.Questions.Outcome;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -98,6 +101,10 @@ class PartialAnswersTest {
       }
     }
 
+    String endpoints =
+        Stream.of(2, 1, 3)
+            .map(node -> "127.0.0.1:" + nodes.node(node).adminPort())
+            .collect(Collectors.joining(","));
     nodes.node(3).close();
     awaitAsserted(
         () -> assertThat(api.get("quorate/v1/cluster").toString()).contains("\"reachable\":false"));
@@ -114,6 +121,9 @@ class PartialAnswersTest {
             assertThat(api.get("quorate/v1/cluster").getAsJsonArray("groups"))
                 .noneMatch(group -> group.getAsJsonObject().has("leader")));
     wrong.addAll(compare("without leaders", healthy, askAgain(healthy, questions)));
+    // No endpoint's share of the default timeout is as long as a node would wait for a majority.
+    awaitAsserted(
+        () -> assertThat(listQueuesAt(endpoints)).contains("reaches no majority", "--key"));
 
     assertThat(wrong).isEmpty();
     // A refusal would pass the comparison too, but the lists are needed most during an outage.
@@ -128,6 +138,22 @@ class PartialAnswersTest {
     }
     assertThat(degraded.get("GET /connections").body().getAsJsonArray()).hasSize(2);
     assertThat(degraded.get("quorate connection list").error()).endsWith("from node 3\n");
+  }
+
+  private static String listQueuesAt(String endpoints) {
+    StringWriter out = new StringWriter();
+    Quorate.run(
+        new String[] {"queue", "list"},
+        new PrintWriter(out),
+        new PrintWriter(out),
+        Map.of(
+            Quorate.ENVIRONMENT_VARIABLE,
+            endpoints,
+            "QUORATE_USER",
+            "guest",
+            "QUORATE_PASSWORD",
+            "guest"));
+    return out.toString();
   }
 
   // ---- the cluster

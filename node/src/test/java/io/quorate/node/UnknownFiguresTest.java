@@ -111,6 +111,105 @@ class UnknownFiguresTest {
   }
 
   @Test
+  void eachReplyThatLacksTheFiguresOfAQueueIsMarked() throws Exception {
+    for (String path :
+        List.of(
+            "queues",
+            "queues?columns=name,messages,consumers",
+            "queues?columns=message_stats.publish",
+            "queues?columns=name&sort=messages_ram",
+            "queues?columns=name&filter=state:running",
+            "queues?columns=name&filter=problem:no",
+            "queues?page=1",
+            "queues/%2F/silent?columns=messages")) {
+      assertThat(missingIn(path)).as(path).isEqualTo("shard " + silentShard);
+    }
+    assertThat(List.of(missingIn("overview"), missingIn("vhosts/%2F")))
+        .allMatch(missing -> missing.contains("shard " + silentShard));
+    for (String path :
+        List.of(
+            "queues?columns=name,state,durable",
+            "queues?columns=name&filter=state:down",
+            "queues/whole",
+            "queues/%2F/known?columns=messages")) {
+      assertThat(missingIn(path)).as(path).isEmpty();
+    }
+  }
+
+  /** The headers of a long list are sent before its end is described. */
+  @Test
+  void aLongListIsMarkedForAQueueAtItsEnd() throws Exception {
+    try (Connection connection = nodes.connect(1)) {
+      Channel channel = connection.createChannel();
+      for (int i = 0; i < 500; i++) {
+        channel.queueDeclare("early-" + i, false, true, false, null);
+      }
+      assertThat(missingIn("queues/%2F?columns=messages")).isEqualTo("shard " + silentShard);
+      for (int i = 0; i < 500; i++) {
+        channel.queueDelete("early-" + i);
+      }
+    }
+  }
+
+  private static String missingIn(String path) throws Exception {
+    HttpResponse<String> reply = api.send("GET", path, "");
+    assertThat(reply.statusCode()).as(path).isEqualTo(200);
+    return reply.headers().firstValue(Incomplete.HEADER).orElse("");
+  }
+
+  @Test
+  void aMisspelledFieldDoesNotLookLikeAnUnknownFigure() throws Exception {
+    for (String path :
+        List.of(
+            "queues/whole?columns=name,mesages",
+            "queues/whole?sort=mesages",
+            "queues/whole/other?columns=mesages")) {
+      HttpResponse<String> reply = api.send("GET", path, "");
+      assertThat(reply.statusCode()).as(path).isEqualTo(400);
+      assertThat(reply.body()).contains("mesages", "expected 'messages'");
+    }
+    assertThat(
+            api.send("GET", "queues/whole?sort=colour", "")
+                .headers()
+                .firstValue("Quorate-Warnings"))
+        .hasValueSatisfying(warning -> assertThat(warning).contains("'colour'"));
+    assertThat(api.succeed("GET", "quorate/v1/trash?columns=entries", "")).contains("entries");
+  }
+
+  @Test
+  void theColumnsOfRabbitMqAreNoMisspellings() throws Exception {
+    Map<String, String> columns =
+        Map.of(
+            "queues/whole",
+            "pid,owner_pid,exclusive_consumer_pid,single_active_consumer_pid,disk_reads,disk_writes,"
+                + "messages_ready_ram,messages_unacknowledged_ram,messages_dlx,message_bytes_dlx,"
+                + "reductions,garbage_collection,backing_queue_status,slave_nodes,open_files,"
+                + "recoverable_slaves,storage_version,publishers,committed_offset,last_offset,"
+                + "owner_pid_details,internal,internal_owner",
+            "exchanges",
+            "policy,operator_policy",
+            "connections",
+            "recv_cnt,send_cnt,send_pend,ssl_hash,ssl_cipher,ssl_protocol,peer_cert_issuer,"
+                + "reductions,container_id,user_provided_name,user_who_performed_action",
+            "channels",
+            "idle_since,pending_raft_commands,cached_segments,reductions,user_who_performed_action",
+            "vhosts",
+            "recv_oct,send_oct,recv_oct_details,send_oct_details",
+            "nodes",
+            "mem_used_details,disk_free_details,fd_used_details,proc_used_details,gc_num,contexts,"
+                + "io_read_count,log_files,config_files,db_dir,net_ticktime,cluster_links",
+            "overview",
+            "erlang_version,erlang_full_version,cluster_tags,node_tags,sample_retention_policies,"
+                + "crypto_lib_version,default_queue_type,release_series_support_status");
+    for (var list : columns.entrySet()) {
+      HttpResponse<String> reply =
+          api.send("GET", list.getKey() + "?columns=" + list.getValue(), "");
+      assertThat(reply.statusCode()).as(reply.body()).isEqualTo(200);
+      assertThat(reply.headers().firstValue("Quorate-Warnings")).isEmpty();
+    }
+  }
+
+  @Test
   void aSumIsUnknownOnlyIfOneOfItsQueuesIs() throws Exception {
     JsonObject overview = api.get("overview");
     assertThat(overview.get("queue_totals")).hasToString("{}");
@@ -156,9 +255,13 @@ class UnknownFiguresTest {
 
   @Test
   void theCommandLineMarksWhatIsUnknown() {
-    assertThat(commands.succeed("top")).contains("/ silent - - - - -", "'silent' has no counts");
-    assertThat(commands.succeed("top --output json"))
-        .contains("\"stats\": null", "\"in_per_second\": null");
+    assertThat(commands.fail("top")).contains("/ silent - - - - -", "'silent' has no counts");
+    assertThat(commands.fail("top --output json"))
+        .contains(
+            "\"incomplete\"",
+            "\"shard " + silentShard + "\"",
+            "\"stats\": null",
+            "\"in_per_second\": null");
     assertThat(commands.fail("queue show silent")).contains("Counts: unknown");
     assertThat(commands.fail("queue show known"))
         .contains("Removed: 1 over the length limit (the trash may have them)");
@@ -171,13 +274,15 @@ class UnknownFiguresTest {
 
   @Test
   void rabbitmqctlMarksWhatIsUnknown() {
-    assertThat(rabbitmqctl("list_queues -s name messages consumers"))
-        .isEqualTo("known\t1\t0\nsilent\tunknown\tunknown\n");
-    assertThat(rabbitmqctl("list_queues --formatter json"))
+    assertThat(rabbitmqctl("list_queues -s name messages consumers", 69))
+        .startsWith("known\t1\t0\nsilent\tunknown\tunknown\n")
+        .contains("no reply from shard " + silentShard);
+    assertThat(rabbitmqctl("list_queues -s name", 0)).isEqualTo("known\nsilent\n");
+    assertThat(rabbitmqctl("list_queues --formatter json", 69))
         .contains("{\"name\":\"silent\",\"messages\":null}");
   }
 
-  private static String rabbitmqctl(String command) {
+  private static String rabbitmqctl(String command, int code) {
     List<String> words =
         new ArrayList<>(
             List.of(nodes.api(1).replace("/api/", ""), nodes.operatorKey(1).toString()));
@@ -185,7 +290,7 @@ class UnknownFiguresTest {
     StringWriter out = new StringWriter();
     assertThat(RabbitMqCtl.run(words, () -> "", new PrintWriter(out), new PrintWriter(out)))
         .as("%s", out)
-        .isZero();
+        .isEqualTo(code);
     return out.toString();
   }
 

@@ -489,12 +489,17 @@ class QuorateTest {
   void queueListWithALeaderDownShowsDashes() {
     cluster.state.stop(2);
     Result result = cluster.quorateAt(1, "queue", "list", "--match", "orders");
-    assertThat(result.code()).isZero();
+    assertThat(result.code()).isEqualTo(4);
     assertThat(result.out().lines().skip(1))
         .containsExactly("/      orders      -        -          -      -      1    none");
     assertThat(result.err())
-        .isEqualTo("quorate: queue 'orders' has no counts: shard 1 has no leader\n");
-    assertThat(cluster.quorateAt(1, "queue", "list", "--output", "json").err()).isEmpty();
+        .isEqualTo(
+            "quorate: queue 'orders' has no counts: shard 1 has no leader\n"
+                + "quorate: the answer is incomplete, because there was no reply from shard 1\n");
+    Result asJson = cluster.quorateAt(1, "queue", "list", "--output", "json");
+    assertThat(asJson.code()).isEqualTo(4);
+    assertThat(json(asJson).get("incomplete")).hasToString("[\"shard 1\"]");
+    assertThat(cluster.quorateAt(1, "queue", "list", "--match", "mail").code()).isZero();
   }
 
   @Test
@@ -523,11 +528,12 @@ class QuorateTest {
     cluster.state.declare("/", "returns", 1);
     cluster.state.freeze(2);
     Result result = cluster.quorateAt(1, "queue", "list");
-    assertThat(result.code()).isZero();
+    assertThat(result.code()).isEqualTo(4);
     assertThat(result.err())
         .isEqualTo(
             "quorate: queue 'orders' has no counts: its leader, node 2, did not reply in time;"
-                + " the same holds for 1 more\n");
+                + " the same holds for 1 more\n"
+                + "quorate: the answer is incomplete, because there was no reply from shard 1\n");
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.quorate.admin.definitions.UserItem;
 import io.quorate.admin.grpc.Replies.Call;
 import io.quorate.admin.service.Accounts;
 import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.trash.Undo;
 import io.quorate.admin.v1.AccessServiceGrpc;
@@ -393,7 +394,7 @@ final class AccessServiceImpl implements Methods.Service {
     }
     return services
         .stats()
-        .of(queues, call.statsMs())
+        .of(queues, new Gathering(call.statsMs()))
         .thenApply(
             all -> {
               List<QueueStats> known =

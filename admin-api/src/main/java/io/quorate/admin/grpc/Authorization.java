@@ -5,6 +5,7 @@ import com.google.protobuf.TextFormat;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
+import io.grpc.Deadline;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -32,6 +33,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -55,8 +57,18 @@ final class Authorization implements ServerInterceptor {
    *
    * @param method without the package
    * @param operation null for a method without one, which is refused
+   * @param deadline null if the client has none
    */
-  private record Caller(String method, @Nullable Operation operation, AdminLogin.Client client) {}
+  private record Caller(
+      String method,
+      @Nullable Operation operation,
+      AdminLogin.Client client,
+      @Nullable Deadline deadline) {
+
+    long leftMs() {
+      return deadline == null ? Long.MAX_VALUE : deadline.timeRemaining(TimeUnit.MILLISECONDS);
+    }
+  }
 
   private static final Context.Key<Caller> CALLER = Context.key("caller");
   private static final Context.Key<AtomicReference<@Nullable UserDefinition>> USER =
@@ -87,7 +99,8 @@ final class Authorization implements ServerInterceptor {
             method.getFullMethodName().replace(PACKAGE, ""),
             operationOf(method),
             new AdminLogin.Client(
-                header, header == null ? certified(call) : null, origin(call, headers)));
+                header, header == null ? certified(call) : null, origin(call, headers)),
+            Context.current().getDeadline());
     AtomicReference<@Nullable Message> request = new AtomicReference<>();
     AtomicReference<@Nullable UserDefinition> user = new AtomicReference<>();
     Context context = Context.current().withValues(CALLER, caller, REQUEST, request, USER, user);
@@ -228,7 +241,7 @@ final class Authorization implements ServerInterceptor {
     return operation == null
         ? RefusedException.future(
             RefusedException.Reason.ACCESS_REFUSED, "unknown method " + caller.method())
-        : services.login().authorize(caller.client(), caller.method(), operation);
+        : services.login().authorize(caller.client(), caller.method(), operation, caller::leftMs);
   }
 
   /** Gives the outcome of the current call to the audit log. */

@@ -4,6 +4,7 @@ import io.grpc.Status;
 import io.quorate.admin.Protos;
 import io.quorate.admin.Structs;
 import io.quorate.admin.grpc.Replies.Call;
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.QueueFilter;
 import io.quorate.admin.service.QueueMoves;
 import io.quorate.admin.service.QueueRepairs;
@@ -93,7 +94,7 @@ final class QueueServiceImpl implements Methods.Service {
     ListQueuesResponse.Builder response = ListQueuesResponse.newBuilder();
     return services
         .stats()
-        .of(page.select(services.queuesVisibleTo(call.user()), filter, response), call.statsMs())
+        .of(page.select(services.queuesVisibleTo(call.user()), filter, response), call.gathering())
         .thenApply(
             found -> {
               for (QueueStatsCollector.Figures queue : found) {
@@ -101,7 +102,6 @@ final class QueueServiceImpl implements Methods.Service {
                   response.addQueues(toMessage(queue));
                 } else if (filter.isUndecided(queue)) {
                   response.addUndecidedQueues(toMessage(queue));
-                  call.gathering().missShard(queue.queue().ref().shard());
                 }
               }
               return response.build();
@@ -158,7 +158,7 @@ final class QueueServiceImpl implements Methods.Service {
                 .readableQueue(name)
                 .thenCompose(
                     queue ->
-                        statsOf(queue, call)
+                        statsForPlan(queue, call)
                             .thenApply(
                                 known ->
                                     purged(
@@ -245,7 +245,7 @@ final class QueueServiceImpl implements Methods.Service {
     if (queue.isEmpty()) {
       return CompletableFuture.completedFuture(deleted(Optional.empty(), Undo.NEEDLESS));
     }
-    return statsOf(queue.get(), call)
+    return statsForPlan(queue.get(), call)
         .thenApply(
             known -> {
               DeleteQueueResponse.Builder response = DeleteQueueResponse.newBuilder();
@@ -271,10 +271,17 @@ final class QueueServiceImpl implements Methods.Service {
     return known.ready();
   }
 
-  private CompletableFuture<QueueStatsCollector.Figures> statsOf(QueueDefinition queue, Call call) {
+  /** A plan says itself what it does not know, and must not keep anybody from a deletion. */
+  private CompletableFuture<QueueStatsCollector.Figures> statsForPlan(
+      QueueDefinition queue, Call call) {
+    return statsOf(queue, new Gathering(call.statsMs()));
+  }
+
+  private CompletableFuture<QueueStatsCollector.Figures> statsOf(
+      QueueDefinition queue, Gathering gathering) {
     return services
         .stats()
-        .of(List.of(queue), call.statsMs())
+        .of(List.of(queue), gathering)
         .thenApply(
             found -> {
               if (found.isEmpty()) {
@@ -303,7 +310,7 @@ final class QueueServiceImpl implements Methods.Service {
   }
 
   private CompletableFuture<GetQueueResponse> show(QueueDefinition queue, Call call) {
-    CompletableFuture<Queue> figures = statsOf(queue, call).thenApply(this::toMessage);
+    CompletableFuture<Queue> figures = statsOf(queue, call.gathering()).thenApply(this::toMessage);
     Group group = queue.ref().replicated() ? services.groups().local(queue.ref().shard()) : null;
     CompletableFuture<Shard> shard =
         group == null

@@ -112,6 +112,14 @@ record Call(
     return value;
   }
 
+  /** The outer fields that a parameter names: {@code a} and {@code c} for {@code a.b,c}. */
+  Stream<String> fieldsIn(String parameter) {
+    return Stream.of(query(parameter).split(","))
+        .map(path -> path.split("\\.", 2)[0])
+        .filter(name -> !name.isEmpty())
+        .distinct();
+  }
+
   /** Whether the reply needs figures whose names begin so. They cost requests to other nodes. */
   boolean wants(String prefix) {
     String columns = query("columns");

@@ -1,5 +1,6 @@
 package io.quorate.admin.http;
 
+import io.quorate.admin.Json;
 import io.quorate.admin.service.Operation;
 import io.vertx.core.http.HttpMethod;
 import java.util.List;
@@ -52,6 +53,14 @@ record Endpoint(
     /** The record {@code QueueView} is the schema {@code Queue}. */
     static Schema of(Class<?> type) {
       return new Schema(type.getSimpleName().replace("View", ""), false, type, List.of());
+    }
+
+    /** The fields that an object or an item can have. */
+    List<String> fieldNames() {
+      if (type == null) {
+        return names(fields);
+      }
+      return fields.isEmpty() ? Json.names(type) : fields;
     }
 
     Schema list() {

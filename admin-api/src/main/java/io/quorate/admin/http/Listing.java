@@ -5,6 +5,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import io.quorate.admin.Json;
 import io.quorate.raftqueue.pattern.NamePattern;
+import io.quorate.raftqueue.settings.Suggestions;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -77,6 +78,27 @@ record Listing<T>(
 
   private record Row(Object view, String vhost, String name) {}
 
+  /**
+   * Refuses a misspelled field in {@code columns} or {@code sort}, since it would look like an
+   * unknown value. Other columns pass, because RabbitMQ's tools ask for some that Quorate lacks.
+   */
+  static void checkFields(Call call, Endpoint.Schema schema) {
+    if (call.query("columns").isEmpty() && call.query("sort").isEmpty()) {
+      return;
+    }
+    List<String> known = schema.fieldNames();
+    call.fieldsIn("columns")
+        .filter(column -> Suggestions.nearMiss(column, known).isPresent())
+        .forEach(column -> call.input().checkName("column", column, known));
+    call.fieldsIn("sort")
+        .forEach(field -> call.input().checkName("field to sort by", field, known));
+  }
+
+  /** Whether the headers of the reply are sent before all of so many items are described. */
+  static boolean isSentInParts(Call call, int items) {
+    return !call.query().containsKey("page") && items > PART;
+  }
+
   /** A list of views, which stay in memory until its last part is sent. */
   static CompletableFuture<Reply> of(Call call, List<?> views) {
     List<Row> rows =
@@ -122,8 +144,7 @@ record Listing<T>(
     int size = isPaged ? number("page_size", DEFAULT_PAGE, 1, MAX_PAGE) : 0;
     List<T> filtered = isPaged ? items.stream().filter(filter()).toList() : items;
     if (!isPaged) {
-      return sorted(filtered, 0, filtered.size())
-          .thenApply(sorted -> Reply.array(new Parts(sorted)::next));
+      return sorted(filtered, 0, filtered.size()).thenCompose(sorted -> new Parts(sorted).begin());
     }
     int pages = (filtered.size() + size - 1) / size;
     if ((page - 1L) * size > filtered.size()) { // RabbitMQ has an empty page behind a full one
@@ -316,12 +337,42 @@ record Listing<T>(
   private final class Parts {
     private final List<T> sorted;
     private int from;
+    private @Nullable List<JsonObject> first;
+    private boolean isMarked;
 
     Parts(List<T> sorted) {
       this.sorted = sorted;
     }
 
-    CompletableFuture<List<JsonObject>> next() {
+    /** Describes the first part before the headers are sent, so that they name what it lacks. */
+    CompletableFuture<Reply> begin() {
+      return describeNext()
+          .thenApply(
+              part -> {
+                first = part;
+                isMarked = !call.gathering().missing().isEmpty();
+                return Reply.array(this::next);
+              });
+    }
+
+    /** A list that began as a whole one fails at a gap, since it is too late for the header. */
+    private CompletableFuture<List<JsonObject>> next() {
+      List<JsonObject> described = first;
+      if (described != null) {
+        first = null;
+        return CompletableFuture.completedFuture(described);
+      }
+      return describeNext()
+          .thenApply(
+              part -> {
+                if (!isMarked) {
+                  call.gathering().requireAll("the list would look whole");
+                }
+                return part;
+              });
+    }
+
+    private CompletableFuture<List<JsonObject>> describeNext() {
       if (from >= sorted.size()) {
         return CompletableFuture.completedFuture(List.of());
       }
@@ -334,7 +385,7 @@ record Listing<T>(
           .thenCompose(
               described ->
                   described.isEmpty() // all are gone: an empty part would end the list
-                      ? next()
+                      ? describeNext()
                       : CompletableFuture.completedFuture(described));
     }
   }

@@ -116,8 +116,9 @@ record OverviewResource(Services services, LocalNode node, History history)
   /** Of all queues: one request for each shard. */
   private CompletableFuture<Optional<QueueTotals>> totals(Call call) {
     Map<Integer, QueueStats> ofShards = new ConcurrentHashMap<>();
+    List<Integer> shards = History.shards(services.status());
     return CompletableFuture.allOf(
-            History.shards(services.status()).stream()
+            shards.stream()
                 .map(
                     shard ->
                         services
@@ -127,14 +128,22 @@ record OverviewResource(Services services, LocalNode node, History history)
                             .orTimeout(call.statsMs(), TimeUnit.MILLISECONDS)
                             .thenAccept(found -> ofShards.put(shard, found)))
                 .toArray(CompletableFuture<?>[]::new))
-        .handle((done, failure) -> History.totals(call.catalog(), ofShards).map(QueueTotals::of));
+        .handle(
+            (done, failure) -> {
+              shards.stream()
+                  .filter(shard -> !ofShards.containsKey(shard))
+                  .filter(
+                      shard -> call.catalog().countQueues(other -> other == shard.intValue()) > 0)
+                  .forEach(call.gathering()::missShard);
+              return History.totals(call.catalog(), ofShards).map(QueueTotals::of);
+            });
   }
 
   private CompletableFuture<Optional<QueueTotals>> totalsOfVisible(Call call) {
     if (seesAll(call)) {
       return totals(call); // to ask for the figures of each queue takes long
     }
-    return services.stats().of(countedQueues(call), call.statsMs()).thenApply(QueueTotals::of);
+    return services.stats().of(countedQueues(call), call.gathering()).thenApply(QueueTotals::of);
   }
 
   private static boolean seesAll(Call call) {

@@ -8,6 +8,7 @@ import io.quorate.admin.definitions.QueueItem;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.BulkyCalls;
 import io.quorate.admin.service.ConsumerView;
+import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.QueueFilter;
 import io.quorate.admin.service.QueueStatsCollector;
@@ -112,6 +113,8 @@ record QueueResource(Services services, History history, BulkyCalls lists)
               "message_stats.deliver_get_details.rate", stats -> stats.delivered().perSecond()),
           Map.entry("message_stats.ack_details.rate", stats -> stats.ackedByClients().perSecond()));
 
+  private static final List<String> OF_LEADERS = Json.names(QueueView.Figures.class);
+
   /** The busiest queues of a shard, and as many of the longest ones. */
   private static final int BUSIEST = 100;
 
@@ -169,6 +172,11 @@ record QueueResource(Services services, History history, BulkyCalls lists)
             candidates -> services.stats().filter(candidates, filter, call.statsMs(), undecided))
         .thenCompose(
             chosen ->
+                Listing.isSentInParts(call, chosen.size()) && needsFigures(call)
+                    ? services.stats().probe(chosen, call.gathering()).thenApply(done -> chosen)
+                    : completedFuture(chosen))
+        .thenCompose(
+            chosen ->
                 new Listing<>(
                         call,
                         chosen,
@@ -178,6 +186,17 @@ record QueueResource(Services services, History history, BulkyCalls lists)
                         part -> describe(call, part, one -> Json.fieldsOf(views.describe(one))),
                         keys(call, undecided))
                     .reply(undecided::names));
+  }
+
+  /** Whether the reply shows or is sorted by something that only the leader of a queue knows. */
+  private static boolean needsFigures(Call call) {
+    return call.query("columns").isEmpty()
+        || Stream.of("columns", "sort").flatMap(call::fieldsIn).anyMatch(OF_LEADERS::contains);
+  }
+
+  /** A reply without figures, such as a list of names, is whole although a leader is silent. */
+  private static Gathering gatheringOfFigures(Call call) {
+    return needsFigures(call) ? call.gathering() : new Gathering(call.statsMs());
   }
 
   /** Null if the queues are not sorted by a figure. */
@@ -206,7 +225,7 @@ record QueueResource(Services services, History history, BulkyCalls lists)
       Function<QueueStatsCollector.Figures, @Nullable T> view) {
     return services
         .stats()
-        .of(queues, call.statsMs())
+        .of(queues, gatheringOfFigures(call))
         .thenApply(
             found -> {
               Map<Long, @Nullable T> byId = new HashMap<>();
@@ -229,7 +248,7 @@ record QueueResource(Services services, History history, BulkyCalls lists)
             : List.of();
     return services
         .stats()
-        .of(List.of(queue), call.statsMs())
+        .of(List.of(queue), gatheringOfFigures(call))
         .thenApply(found -> require(found.stream().findFirst()))
         .thenCompose(
             one ->

@@ -165,7 +165,7 @@ final class Routes {
       if (method.equals(HttpMethod.GET)) {
         query.add(Listing.COLUMNS);
       }
-      reply(Map.of(200, schema), call -> action.run(call).thenApply(done -> done.reducedTo(call)));
+      replyWithFields(schema, call -> action.run(call).thenApply(done -> done.reducedTo(call)));
     }
 
     /** Replies with a list, which the caller can filter, sort and get in pages. */
@@ -180,7 +180,16 @@ final class Routes {
     /** For an action that makes its own {@link Listing}. */
     void listing(Class<?> type, Action action) {
       query.addAll(Listing.PARAMETERS);
-      reply(Map.of(200, Schema.of(type).list()), action);
+      replyWithFields(Schema.of(type).list(), action);
+    }
+
+    private void replyWithFields(Schema schema, Action action) {
+      reply(
+          Map.of(200, schema),
+          call -> {
+            Listing.checkFields(call, schema);
+            return action.run(call);
+          });
     }
 
     /** Replies with 204. */

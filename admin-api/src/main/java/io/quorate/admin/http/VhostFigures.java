@@ -60,7 +60,7 @@ record VhostFigures(@Json.Inline @Nullable Lengths lengths, Map<String, Object> 
     for (int from = 0; from < queues.size(); from += PART) {
       List<QueueDefinition> part = queues.subList(from, Math.min(queues.size(), from + PART));
       last =
-          last.thenCompose(before -> services.stats().of(part, call.statsMs()))
+          last.thenCompose(before -> services.stats().of(part, call.gathering()))
               .thenAcceptAsync(found -> add(found, lengths), services.executor());
     }
     return last.thenCombine(

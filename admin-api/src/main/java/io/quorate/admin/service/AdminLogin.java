@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -68,7 +69,7 @@ public final class AdminLogin {
   /** A call can wait twice for this time, because {@link Admission} repeats its login. */
   private static final long CATCH_UP_MS = 1_000;
 
-  /** It outlasts an election, and ends before a client gives up, which so learns the reason. */
+  /** It outlasts an election. */
   private static final long LEASE_MS = 5_000;
 
   private static final String CUT_OFF =
@@ -109,8 +110,19 @@ public final class AdminLogin {
    */
   public CompletableFuture<UserDefinition> authorize(
       Client client, String call, Operation operation) {
+    return authorize(client, call, operation, () -> Long.MAX_VALUE);
+  }
+
+  /**
+   * For a client with a deadline. A node without a majority refuses it before that, so that it
+   * learns the reason.
+   *
+   * @param leftMs the time until the client gives up
+   */
+  public CompletableFuture<UserDefinition> authorize(
+      Client client, String call, Operation operation, LongSupplier leftMs) {
     Right right = operation.right();
-    return authenticate(client, call, operation)
+    return authenticate(client, call, operation, leftMs)
         .thenApply(
             user -> {
               if (right.isOf(user)) {
@@ -125,7 +137,7 @@ public final class AdminLogin {
   }
 
   private CompletableFuture<UserDefinition> authenticate(
-      Client client, String call, Operation operation) {
+      Client client, String call, Operation operation, LongSupplier leftMs) {
     String header = client.header();
     if (header != null && header.startsWith(Credentials.OPERATOR)) {
       // the token would work for everyone who reads it on its way
@@ -144,18 +156,18 @@ public final class AdminLogin {
     long version = broker.catalog().accessVersion(); // first: the user is as new, or newer
     CompletableFuture<UserDefinition> known = find(client, call, login);
     return known
-        .thenCompose(user -> catchUp(operation))
+        .thenCompose(user -> catchUp(operation, leftMs.getAsLong()))
         .thenCompose(
             latest ->
                 broker.catalog().accessVersion() == version ? known : find(client, call, login));
   }
 
-  private CompletableFuture<Void> catchUp(Operation operation) {
+  private CompletableFuture<Void> catchUp(Operation operation, long leftMs) {
     return switch (operation.catalogNeed()) {
       case CURRENT -> broker.refreshCatalog();
       case LEASED ->
           CurrentCatalog.await(broker)
-              .orTimeout(LEASE_MS, TimeUnit.MILLISECONDS)
+              .orTimeout(Math.min(LEASE_MS, leftMs / 4 * 3), TimeUnit.MILLISECONDS)
               .exceptionallyCompose(
                   cutOff -> RefusedException.future(RefusedException.Reason.UNAVAILABLE, CUT_OFF))
               .thenApply(current -> null);

@@ -112,7 +112,7 @@ public record MigrationControl(Services services) {
             .toList();
     var reports = services.reports().all(REPORT, gathering).thenApply(MigrationControl::decode);
     var bridges = services.bridges().statusOfAll(gathering);
-    var figures = services.stats().of(queues, gathering.waitMs());
+    var figures = services.stats().of(queues, gathering);
     var clients = connections(state, gathering);
     return CompletableFuture.allOf(reports, bridges, figures, clients)
         .thenApplyAsync(

@@ -221,16 +221,12 @@ public final class QueueFilter {
   /** Whether the statistics of a queue are as wanted. */
   public boolean matches(Figures queue) {
     QueueStats stats = queue.stats();
-    return hasWantedState(queue)
+    return states.stream().allMatch(condition -> condition.test(queue))
         && figures.stream().allMatch(condition -> stats != null && condition.test(stats));
   }
 
-  /** Whether a queue fails to match only because its statistics are unknown. */
+  /** Whether a queue does not match, but might if its leader replied. */
   public boolean isUndecided(Figures queue) {
-    return queue.stats() == null && !figures.isEmpty() && hasWantedState(queue);
-  }
-
-  private boolean hasWantedState(Figures queue) {
-    return states.stream().allMatch(condition -> condition.test(queue));
+    return queue.stats() == null && !matches(queue);
   }
 }

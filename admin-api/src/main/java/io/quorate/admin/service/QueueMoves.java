@@ -59,7 +59,7 @@ public record QueueMoves(Services services) {
         .thenCompose(
             done ->
                 request.getPlan()
-                    ? services.stats().of(List.of(queue), statsMs)
+                    ? services.stats().of(List.of(queue), new Gathering(statsMs))
                     : CompletableFuture.completedFuture(List.<QueueStatsCollector.Figures>of()))
         .thenApply(found -> withSize(response, found));
   }

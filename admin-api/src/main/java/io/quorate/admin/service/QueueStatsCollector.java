@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Adds the statistics of their leaders to queues. If a leader does not reply, the result has its
- * queues without statistics.
+ * queues without statistics, and the {@link Gathering} notes their shard.
  */
 public final class QueueStatsCollector {
 
@@ -78,8 +78,8 @@ public final class QueueStatsCollector {
    * In the same order, without queues that were deleted meanwhile. Never fails. It completes on the
    * executor: a reply arrives on the thread of a shard, whose clients would wait for the caller.
    */
-  public CompletableFuture<List<Figures>> of(List<QueueDefinition> queues, long timeoutMs) {
-    long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+  public CompletableFuture<List<Figures>> of(List<QueueDefinition> queues, Gathering gathering) {
+    long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(gathering.waitMs());
     Map<Integer, List<QueueDefinition>> byShard =
         queues.stream().collect(Collectors.groupingBy(queue -> queue.ref().shard()));
     List<CompletableFuture<List<Optional<Figures>>>> parts = new ArrayList<>();
@@ -92,7 +92,27 @@ public final class QueueStatsCollector {
           }
         });
     return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
-        .thenApplyAsync(done -> inOrder(queues, parts), executor);
+        .thenApplyAsync(done -> noteGaps(inOrder(queues, parts), gathering), executor);
+  }
+
+  private static List<Figures> noteGaps(List<Figures> found, Gathering gathering) {
+    found.stream()
+        .filter(one -> one.stats() == null)
+        .forEach(one -> gathering.missShard(one.queue().ref().shard()));
+    return found;
+  }
+
+  /**
+   * Finds out whether one of the queues lacks its statistics, for a reply that has to say so before
+   * it has read them all. Keeps none of them, and ends as soon as the gathering has a gap.
+   */
+  public CompletableFuture<?> probe(List<QueueDefinition> queues, Gathering gathering) {
+    if (queues.isEmpty() || !gathering.missing().isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    int end = Math.min(queues.size(), FILTERED);
+    return of(queues.subList(0, end), gathering)
+        .thenCompose(found -> probe(queues.subList(end, queues.size()), gathering));
   }
 
   private static List<Figures> inOrder(
@@ -140,7 +160,7 @@ public final class QueueStatsCollector {
       return CompletableFuture.completedFuture(found);
     }
     int to = Math.min(queues.size(), from + FILTERED);
-    return of(queues.subList(from, to), timeoutMs)
+    return of(queues.subList(from, to), new Gathering(timeoutMs))
         .thenComposeAsync(
             figures -> {
               figures.stream().filter(filter::matches).forEach(one -> found.add(one.queue()));

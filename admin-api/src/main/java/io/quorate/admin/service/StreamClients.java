@@ -104,15 +104,12 @@ public record StreamClients(Services services) {
             .toList();
     return services
         .stats()
-        .of(streams, gathering.waitMs())
+        .of(streams, gathering)
         .thenApply(
             figures -> {
               Map<QueueName, @Nullable StreamStats> byName = new HashMap<>();
               for (QueueStatsCollector.Figures one : figures) {
                 byName.put(new QueueName(one.queue().name(), one.queue().vhost()), one.stream());
-                if (one.stats() == null) {
-                  gathering.missShard(one.queue().ref().shard());
-                }
               }
               return consumers.stream().map(one -> one.withLag(byName.get(one.queue()))).toList();
             });

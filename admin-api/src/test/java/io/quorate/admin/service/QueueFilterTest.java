@@ -100,7 +100,8 @@ class QueueFilterTest {
   void aQueueIsUndecidedIfOnlyItsUnknownFiguresKeepItOut() {
     Figures silent = new Figures(QUEUE, 1, null, "");
     assertThat(parse("ready>0").isUndecided(silent)).isTrue();
-    assertThat(parse("ready>0 state:running").isUndecided(silent)).isFalse();
+    assertThat(parse("ready>0 state:running").isUndecided(silent)).isTrue();
+    assertThat(parse("state:running").isUndecided(silent)).isTrue();
     assertThat(parse("state:down").isUndecided(silent)).isFalse();
     assertThat(parse("ready>1000").isUndecided(new Figures(QUEUE, 1, STATS, ""))).isFalse();
   }

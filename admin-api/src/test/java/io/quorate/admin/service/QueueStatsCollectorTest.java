@@ -36,7 +36,7 @@ class QueueStatsCollectorTest {
     QueueStatsCollector collector =
         new QueueStatsCollector(groups, answering(Broker.class, reply), tasks::add);
     CompletableFuture<Integer> described =
-        collector.of(List.of(queue(1), queue(2)), 60_000).thenApply(List::size);
+        collector.of(List.of(queue(1), queue(2)), new Gathering(60_000)).thenApply(List::size);
 
     reply.complete(Map.of(1L, QueueStats.EMPTY, 2L, QueueStats.EMPTY));
 

@@ -126,7 +126,7 @@ public final class Cartographer {
             .toList();
     return services
         .stats()
-        .of(queues, gathering.waitMs())
+        .of(queues, gathering)
         .thenCombineAsync(
             flows.through(vhost, queues),
             (stats, used) -> {

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -66,10 +67,19 @@ record CommandLine(Path distribution, String endpoints) {
 
   /** Runs {@code quorate ARGUMENTS... --output json} and reads what it prints. */
   JsonObject json(String... arguments) {
+    return json(Set.of(0), arguments);
+  }
+
+  /** As {@link #json}, for a caller that copes with output that lacks a node or a shard. */
+  JsonObject partialJson(String... arguments) {
+    return json(Set.of(0, 4), arguments);
+  }
+
+  private JsonObject json(Set<Integer> codes, String... arguments) {
     List<String> all = new ArrayList<>(List.of(arguments));
     all.addAll(List.of("--output", "json"));
     Command.Result result = run(all.toArray(String[]::new));
-    if (result.exitCode() != 0) {
+    if (!codes.contains(result.exitCode())) {
       throw new AssertionError("quorate " + all + " failed\n" + result.output());
     }
     return JsonParser.parseString(result.out()).getAsJsonObject();

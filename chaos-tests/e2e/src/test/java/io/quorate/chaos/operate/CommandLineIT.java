@@ -89,7 +89,7 @@ class CommandLineIT {
       JsonObject shown =
           awaitReply(
               "one leader answers",
-              () -> quorate.json("queue", "show", queue),
+              () -> quorate.partialJson("queue", "show", queue),
               reply ->
                   !reply.getAsJsonObject("queue").get("stats").isJsonNull()
                       && leaders(reply).size() == 1);
@@ -100,7 +100,8 @@ class CommandLineIT {
       assertThat(shown.getAsJsonArray("replicas")).hasSize(3);
       assertThat(leaders(shown)).containsExactly(details.get("leader"));
 
-      JsonObject listed = CommandLine.of(cluster, 3).json("queue", "list", "--match", "cli-*");
+      JsonObject listed =
+          CommandLine.of(cluster, 3).partialJson("queue", "list", "--match", "cli-*");
       assertThat(
               StreamSupport.stream(listed.getAsJsonArray("queues").spliterator(), false)
                   .map(element -> element.getAsJsonObject().get("name").getAsString()))

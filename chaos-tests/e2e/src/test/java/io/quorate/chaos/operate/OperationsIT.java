@@ -218,7 +218,10 @@ class OperationsIT {
 
   private static Map<Integer, Long> indexes(CommandLine quorate, String name) {
     return StreamSupport.stream(
-            quorate.json("queue", "show", "numbers").getAsJsonArray("replicas").spliterator(),
+            quorate
+                .partialJson("queue", "show", "numbers")
+                .getAsJsonArray("replicas")
+                .spliterator(),
             false)
         .map(JsonElement::getAsJsonObject)
         .collect(

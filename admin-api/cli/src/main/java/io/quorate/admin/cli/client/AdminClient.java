@@ -28,6 +28,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
@@ -146,6 +147,13 @@ public final class AdminClient implements AutoCloseable {
             + String.join("; ", unreachable.values())
             + "; set the addresses with --endpoint or QUORATE_ADMIN"
             + (hasTimedOut ? ", or give busy nodes more time with --timeout" : ""));
+  }
+
+  /** As {@link #call}, for a command that uses only what the node itself knows of the reply. */
+  public <Q, R> R callIgnoringGaps(MethodDescriptor<Q, R> method, Q request) {
+    R reply = call(method, request);
+    gaps.forget(Objects.requireNonNull(reply).getClass());
+    return reply;
   }
 
   /** Whether an earlier attempt of the last call has reached a node, and may have taken effect. */

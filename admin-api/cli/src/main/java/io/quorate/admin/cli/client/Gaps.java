@@ -31,6 +31,10 @@ public final class Gaps {
             .anyMatch(field -> field.getName().equals("page_token"));
   }
 
+  void forget(Class<?> replyType) {
+    byType.remove(replyType);
+  }
+
   /** Returns the nodes and shards that were silent, and forgets them. */
   public List<String> take() {
     List<String> all = byType.values().stream().flatMap(Set::stream).distinct().toList();

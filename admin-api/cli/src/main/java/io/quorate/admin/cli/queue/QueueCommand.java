@@ -6,6 +6,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
+import io.quorate.admin.Incomplete;
 import io.quorate.admin.Structs;
 import io.quorate.admin.cli.backup.TrashText;
 import io.quorate.admin.cli.client.AdminClient;
@@ -41,7 +42,9 @@ import io.quorate.admin.v1.QueueServiceGrpc;
 import io.quorate.admin.v1.QueueStats;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -115,14 +118,25 @@ public final class QueueCommand extends CommandGroup {
 
   /**
    * @param undecided those that may match the filter, but have no counts
+   * @param incomplete the nodes and shards that were silent
    * @param isTruncated whether there are more
    */
-  record Queues(List<Queue> list, List<Queue> undecided, boolean isTruncated) {}
+  record Queues(
+      List<Queue> list, List<Queue> undecided, Set<String> incomplete, boolean isTruncated) {}
+
+  /** Adds the field that names the silent nodes and shards. */
+  static JsonObject marked(JsonObject output, Set<String> incomplete) {
+    JsonArray names = new JsonArray();
+    incomplete.forEach(names::add);
+    output.add(Incomplete.FIELD, names);
+    return output;
+  }
 
   /** Reads all pages. */
   static Queues read(RootCommand root, String vhost, String match, String filter, int limit) {
     List<Queue> queues = new ArrayList<>();
     List<Queue> undecided = new ArrayList<>();
+    Set<String> incomplete = new LinkedHashSet<>();
     String token = "";
     try (AdminClient client = root.connect()) {
       do {
@@ -137,10 +151,11 @@ public final class QueueCommand extends CommandGroup {
         ListQueuesResponse page = client.call(QueueServiceGrpc.getListQueuesMethod(), request);
         queues.addAll(page.getQueuesList());
         undecided.addAll(page.getUndecidedQueuesList());
+        incomplete.addAll(page.getIncompleteList());
         token = page.getNextPageToken();
       } while (!token.isEmpty() && queues.size() < limit);
     }
-    return new Queues(queues, undecided, !token.isEmpty());
+    return new Queues(queues, undecided, incomplete, !token.isEmpty());
   }
 
   /** All that a queue has. */
@@ -489,6 +504,6 @@ public final class QueueCommand extends CommandGroup {
     JsonArray undecided = new JsonArray();
     queues.undecided().stream().map(ProtoJson::toJson).forEach(undecided::add);
     object.add("undecided_queues", undecided);
-    return object;
+    return marked(object, queues.incomplete());
   }
 }

@@ -79,7 +79,7 @@ final class ShardMove {
     do {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
       try {
-        queue = client.call(QueueServiceGrpc.getGetQueueMethod(), request).getQueue();
+        queue = client.callIgnoringGaps(QueueServiceGrpc.getGetQueueMethod(), request).getQueue();
       } catch (AdminException e) {
         throw e.withHint("a move goes on without this command; 'quorate queue show' shows it");
       }

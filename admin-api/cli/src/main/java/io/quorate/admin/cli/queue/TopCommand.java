@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +35,8 @@ public final class TopCommand extends Subcommand {
   /** Between the first two samples. */
   private static final int FIRST_PAUSE_MS = 1_000;
 
-  private record Sample(Map<Long, Queue> queues, boolean isTruncated, long nanos) {}
+  private record Sample(
+      Map<Long, Queue> queues, Set<String> incomplete, boolean isTruncated, long nanos) {}
 
   /**
    * @param in messages per second
@@ -101,7 +103,10 @@ public final class TopCommand extends Subcommand {
             .toList();
     root.print(
         table(busiest)::print,
-        () -> ProtoJson.listOf("queues", busiest.stream().map(TopCommand::json)));
+        () ->
+            QueueCommand.marked(
+                ProtoJson.listOf("queues", busiest.stream().map(TopCommand::json)),
+                now.incomplete()));
     QueueText.explainDashes(List.copyOf(now.queues().values())).forEach(root::printNote);
     if (now.isTruncated()) {
       root.printNote("only the first " + QueueCommand.MAX_LISTED + " queues were compared");
@@ -116,6 +121,7 @@ public final class TopCommand extends Subcommand {
             .collect(
                 Collectors.toMap(
                     Queue::getId, queue -> queue, (one, same) -> one, LinkedHashMap::new)),
+        queues.incomplete(),
         queues.isTruncated(),
         System.nanoTime());
   }
