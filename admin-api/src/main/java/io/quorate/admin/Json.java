@@ -166,6 +166,20 @@ public final class Json {
     return object;
   }
 
+  /** The names that {@link #fieldsOf} can write for a record or a message of this type. */
+  public static Stream<String> namesOf(Class<?> type) {
+    if (Message.class.isAssignableFrom(type)) {
+      Message empty = Internal.getDefaultInstance(type.asSubclass(Message.class));
+      return empty.getDescriptorForType().getFields().stream().map(FieldDescriptor::getName);
+    }
+    return FIELDS.get(type).stream()
+        .flatMap(
+            field ->
+                field.isInline()
+                    ? namesOf(field.accessor().getReturnType())
+                    : Stream.of(field.name()));
+  }
+
   /** One field of {@link #fieldsOf} as text, without making the others; empty if it is missing. */
   public static String text(Object result, String name) {
     if (result instanceof Message message) {

@@ -74,7 +74,7 @@ class PolicyRightsTest {
           """
           ^salaries$;    'max-length':0,'dead-letter-exchange':'team-dead'; read access
           ^salaries$;    'history-stream':'team-log';                       read access
-          ^salaries$;    'message-ttl':0;                                   read access
+          ^salaries$;    'message-ttl':0;                                   read access to queue
           ^salaries$;    'ha-mode':'all';                                   read access
           ^later;        'dead-letter-exchange':'team-dead';                the user may read
           team-;         'dead-letter-exchange':'team-dead';                the user may read

@@ -81,6 +81,16 @@ class RabbitMqCtlTest {
   }
 
   @Test
+  void aCommaSeparatesTags() throws Exception {
+    api.succeed("PUT", "users/comma", "{'password_hash': '', 'tags': ''}");
+    run("set_user_tags comma monitoring,management");
+    String tags = api.get("users/comma").get("tags").toString();
+    api.succeed("DELETE", "users/comma", "");
+
+    assertThat(tags).isEqualTo("[\"management\",\"monitoring\"]");
+  }
+
+  @Test
   void listsHaveTheChosenColumns() throws Exception {
     try (Connection connection = nodes.connect(1)) {
       Channel channel = connection.createChannel();

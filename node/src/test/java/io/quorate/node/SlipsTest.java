@@ -64,6 +64,81 @@ class SlipsTest {
   }
 
   @Test
+  void severalTagsInOneAreRefused() throws Exception {
+    assertThat(refusal("users/two", "{'tags': 'monitoring management'}")).contains("2 separate");
+    assertThat(refusal("users/two", "{'tags': ['admin,monitoring']}")).contains("2 separate");
+    assertThat(api.status("GET", "users/two")).isEqualTo(404);
+  }
+
+  @Test
+  void onlyAClientDeclaresANearMissOfAnArgument() throws Exception {
+    for (String key : List.of("x-mesage-ttl", "message-ttl", "max-length")) {
+      assertThat(refusal("queues/%2F/typo", "{'arguments': {'" + key + "': 5}}"))
+          .contains("'" + key + "' has no effect: did you mean 'x-m");
+      assertThat(quorate.fail("queue declare typo --argument " + key + "=5")).contains("mean 'x-m");
+    }
+    assertThat(quorate.fail("queue declare typo --partitions 2 --argument max-age=1D"))
+        .contains("mean 'x-max-age'");
+    assertThat(refusal("exchanges/%2F/typo", "{'arguments': {'x-alternate-exchange': 'a'}}"))
+        .contains("mean 'alternate-exchange'");
+    assertThat(api.succeed("GET", "definitions/%2F", "")).doesNotContain("typo");
+
+    api.succeed("PUT", "vhosts/source", "{}");
+    try (Connection connection = nodes.connect(1);
+        Channel channel = connection.createChannel()) {
+      channel.queueDeclare("odd", true, false, false, Map.of("max-length", 5));
+    }
+    api.succeed("PUT", "queues/%2F/odd", "{'arguments': {'max-length': 5}}");
+    api.succeed("POST", "definitions/source", api.succeed("GET", "definitions/%2F", ""));
+    assertThat(api.succeed("GET", "queues/source/odd", "")).contains("\"max-length\"");
+    api.succeed("DELETE", "queues/%2F/odd?forever=true", "");
+  }
+
+  @Test
+  void anArgumentWithAnOuterSpaceGetsAWarning() throws Exception {
+    api.succeed("PUT", "vhosts/spaces", "{}");
+    String queue = "{'arguments': {'x-dead-letter-exchange': 'dlx '}}";
+
+    assertThat(api.send("PUT", "queues/spaces/a", queue).headers().firstValue(WARNINGS))
+        .get()
+        .asString()
+        .startsWith("1; 'x-dead-letter-exchange' " + SPACE);
+    assertThat(
+            quorate.succeed(
+                "queue declare b --vhost spaces --argument x-dead-letter-exchange=dlx\u00a0"))
+        .contains(SPACE);
+    assertThat(
+            quorate.succeed(
+                "exchange declare b --vhost spaces --argument alternate-exchange=rest\u00a0"))
+        .contains(SPACE);
+    String policy = "{'pattern': 'none', 'definition': {'dead-letter-exchange': 'dlx '}}";
+    assertThat(api.send("PUT", "policies/spaces/p", policy).headers().firstValue(WARNINGS))
+        .get()
+        .asString()
+        .contains("'dead-letter-exchange' " + SPACE);
+  }
+
+  @Test
+  void aNumberInQuotesIsCalledSo() throws Exception {
+    assertThat(refusal("queues/%2F/quoted", "{'arguments': {'x-max-length': '10'}}"))
+        .isEqualTo("invalid 'x-max-length': expected 10, got a number in quotes");
+    assertThat(
+            refusal("policies/%2F/quoted", "{'pattern': 'a', 'definition': {'max-length': '10'}}"))
+        .isEqualTo("invalid 'max-length': expected 10, got a number in quotes");
+  }
+
+  @Test
+  void anImportRefusesOneWordOfAMissingField() throws Exception {
+    String binding =
+        "'source': 'amq.topic', 'destination': 'amq.direct', 'destination_type': 'exchange'";
+
+    assertThat(
+            api.send("POST", "definitions/%2F", "{'bindings': [{" + binding + ", 'key': 'k'}]}")
+                .body())
+        .contains("unknown field 'key': did you mean 'routing_key'?");
+  }
+
+  @Test
   void anAdministratorCreatesNoNameWithAnOuterSpace() throws Exception {
     for (String command :
         List.of(
@@ -96,6 +171,19 @@ class SlipsTest {
         "{'value': {'src-uri': 'amqp://', 'src-queue': 'orders ', 'dest-uri': 'amqp://', 'dest-queue': 'b'}}";
 
     assertThat(refusal("parameters/shovel/%2F/s", shovel)).contains("'src-queue' " + SPACE);
+
+    String unknown = shovel.replace("orders", "later");
+    api.succeed("PUT", "vhosts/shovels", "{}");
+    assertThat(
+            api.send(
+                    "PUT",
+                    "parameters/shovel/shovels/s",
+                    unknown.replace("amqp://", "amqp:///shovels"))
+                .headers()
+                .firstValue(WARNINGS))
+        .get()
+        .asString()
+        .contains("'src-queue' " + SPACE);
   }
 
   @Test

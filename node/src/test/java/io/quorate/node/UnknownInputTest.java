@@ -144,6 +144,11 @@ class UnknownInputTest {
     assertRefused("POST", own + "/delete", "{'all':true,'plan':true,'plan':false}", "twice");
     assertRefused("POST", own + "/delete?plan=true", "{'all':true}", "'plan' in the body");
     assertRefused("DELETE", queue + "?if_empty=true", "", "expected 'if-empty'");
+    for (String guard : List.of("empty", "ifempty", "only-if-empty", "onlyIfEmpty", "is_emtpy")) {
+      assertRefused("DELETE", queue + "?" + guard + "=true", "", "expected 'if-empty'");
+    }
+    assertRefused("DELETE", queue + "?unused", "", "expected 'if-unused'");
+    assertRefused("DELETE", "vhosts/%2F?empty=true", "", "in spite of it");
     assertRefused("DELETE", queue + "?if-empty=1", "", "expected true or false");
     assertRefused("DELETE", queue + "?if-empty", "", "expected true or false");
     assertRefused("DELETE", queue, "{'if-empty':true}", "'if-empty' in the URL");
@@ -176,6 +181,8 @@ class UnknownInputTest {
     assertRefused("PUT", "queues/%2F/slip", "{'args':{'x-max-length':1}}", "'arguments'");
     assertRefused("PUT", "exchanges/%2F/slip", "{'autodelete':true}", "'auto_delete'");
     assertRefused("POST", "bindings/%2F/e/a/q/b", "{'routing-key':'a'}", "'routing_key'");
+    assertRefused("POST", "bindings/%2F/e/a/q/b", "{'key':'a'}", "expected 'routing_key'");
+    assertRefused("PUT", "users/slip", "{'pwd':'a','tags':''}", "'pwd': expected 'password'");
     assertRefused("PUT", "vhosts/slip", "{'metadata':{'descripton':'a'}}", "'description'");
     assertRefused("DELETE", "vhost-limits/%2F/max_queues", "", "'max-queues'");
     assertRefused("DELETE", "user-limits/guest/max-channel", "", "'max-channels'");
@@ -206,6 +213,24 @@ class UnknownInputTest {
     assertThat(warnings("GET", "queues?name=red", "")).contains("'name' has no effect");
     assertThat(warnings("PUT", "queues/%2F/red", "{'" + "ä\\n".repeat(5_000) + "':1}"))
         .hasSizeLessThan(300);
+  }
+
+  @Test
+  void whatAGetReturnsCanBePutBackWithoutAWarning() throws Exception {
+    String[][] objects = {
+      {"vhosts/back", "{'limits':{'max-bytes':1000000000}}"},
+      {"users/back", "{'password_hash':'','tags':'monitoring'}"},
+      {"permissions/back/back", "{'configure':'','write':'','read':''}"},
+      {"policies/back/p", "{'pattern':'q','definition':{'max-length':1}}"},
+      {"exchanges/back/e", "{'type':'topic'}"},
+      {"queues/back/q", "{}"}
+    };
+    for (String[] object : objects) {
+      api.succeed("PUT", object[0], object[1]);
+      assertThat(warnings("PUT", object[0], api.succeed("GET", object[0], "")))
+          .as(object[0])
+          .isEmpty();
+    }
   }
 
   @Test

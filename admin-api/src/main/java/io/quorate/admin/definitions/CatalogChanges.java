@@ -12,6 +12,7 @@ import io.quorate.raftqueue.api.problems.Slip;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -36,11 +37,13 @@ public final class CatalogChanges {
   /** Null if a change may take the last administrator away. */
   private final CatalogChange.@Nullable Guard guard;
 
+  private final Consumer<String> warnings;
+
   /**
    * @param executor makes and checks changes
    */
   public CatalogChanges(Broker broker, Executor executor) {
-    this(broker, executor, new Object(), null, null);
+    this(broker, executor, new Object(), null, null, warning -> {});
   }
 
   private CatalogChanges(
@@ -48,12 +51,14 @@ public final class CatalogChanges {
       Executor executor,
       Object checking,
       @Nullable String caller,
-      CatalogChange.@Nullable Guard guard) {
+      CatalogChange.@Nullable Guard guard,
+      Consumer<String> warnings) {
     this.broker = broker;
     this.executor = executor;
     this.checking = checking;
     this.caller = caller;
     this.guard = guard;
+    this.warnings = warnings;
   }
 
   /** For the changes of a user. Their events name it, and they must leave an administrator. */
@@ -73,7 +78,13 @@ public final class CatalogChanges {
         executor,
         checking,
         user.name(),
-        isForced || !user.dependsOnCatalog() ? null : guardOf(user));
+        isForced || !user.dependsOnCatalog() ? null : guardOf(user),
+        warnings);
+  }
+
+  /** Tells the {@link Slips} that are not refused, once their change has succeeded. */
+  public CatalogChanges warning(Consumer<String> listener) {
+    return new CatalogChanges(broker, executor, checking, caller, guard, listener);
   }
 
   /** The login of the caller shows who needs no password: the caller itself, or its roles. */
@@ -105,12 +116,18 @@ public final class CatalogChanges {
    * @param plan whether to check it only; it fails as the change would
    */
   public CompletableFuture<?> make(CatalogChange change, boolean plan) {
-    for (Slip slip : Slips.of(broker.catalog(), change)) {
+    List<Slip> slips = Slips.of(broker.catalog(), change);
+    for (Slip slip : slips) {
       if (slip.isRefused()) {
         return RefusedException.future(Reason.COMMAND_INVALID, slip.text());
       }
     }
-    return plan ? check(List.of(change)) : makeAsItIs(change);
+    CompletableFuture<?> made = plan ? check(List.of(change)) : makeAsItIs(change);
+    return made.thenApply(
+        result -> {
+          slips.forEach(slip -> warnings.accept(slip.text()));
+          return result;
+        });
   }
 
   /** Makes changes that do not depend on each other, and none if a check refuses one of them. */

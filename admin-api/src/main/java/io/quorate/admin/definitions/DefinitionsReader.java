@@ -18,10 +18,8 @@ import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.InternalQueues;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
-import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
-import io.quorate.raftqueue.api.catalog.QueueType;
 import io.quorate.raftqueue.api.catalog.RabbitMqPolicies;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
@@ -284,7 +282,7 @@ final class DefinitionsReader {
   private boolean refuseSlips(Definition definition) {
     line = definition.line();
     try {
-      judge(definition.name(), Slips.inFile(broker.catalog(), definition.change()));
+      judge(definition.name(), Slips.of(broker.catalog(), definition.change()));
       return false;
     } catch (IllegalArgumentException e) {
       refuse(
@@ -416,10 +414,6 @@ final class DefinitionsReader {
   // ---- policies
 
   private void readPolicy(JsonItem item, String name, boolean isOperator, String in) {
-    Map<QueueArgument, String> quoted = WholeNumbers.mend(item.item("definition"), "x-");
-    if (!quoted.isEmpty()) {
-      throw new IllegalArgumentException(String.join("; ", quoted.values()));
-    }
     add(
         Definition.Kind.POLICIES,
         PolicyItem.describe(in, name, isOperator),
@@ -484,16 +478,9 @@ final class DefinitionsReader {
     String in = vhost(item);
     String name = item.text("name");
     String text = "queue '%s' in vhost '%s'".formatted(name, in);
-    Map<QueueArgument, String> quoted = WholeNumbers.mend(item.item("arguments"), "");
-    QueueItem queue = QueueItem.of(item);
-    quoted.forEach(
-        (row, problem) -> {
-          if (row.isChecked(QueueType.of(queue.arguments()))) {
-            throw new IllegalArgumentException(problem);
-          }
-          // Clients can declare it so, and then an export has it.
-          report.addWarning(Definition.withLine(text + ": " + problem, line));
-        });
+    QueueItem queue =
+        QueueItem.of(
+            item, problem -> report.addWarning(Definition.withLine(text + ": " + problem, line)));
     if (queue.isClassic()) {
       classicQueues.put(List.of(in, name), queue);
     }

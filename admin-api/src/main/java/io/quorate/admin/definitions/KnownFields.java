@@ -142,6 +142,11 @@ final class KnownFields {
         throw new IllegalArgumentException(explain(field, meant.get()));
       }
       if (!isEmpty(json.get(field))) {
+        Optional<String> whole =
+            Suggestions.withWord(field, known.stream().filter(one -> !json.has(one)).toList());
+        if (whole.isPresent()) {
+          throw new IllegalArgumentException(explain(field, whole.get()));
+        }
         reported.add(place + "." + field);
         report.addWarning(
             Definition.withLine(

@@ -1,6 +1,7 @@
 package io.quorate.admin.definitions;
 
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -16,6 +17,10 @@ public record PolicyItem(JsonItem item, Consumer<String> warnings) {
 
   /** Throws {@link IllegalArgumentException} if the item is invalid. */
   public PolicyDefinition toPolicy(String vhost, String name, boolean isOperator) {
+    Collection<String> quoted = WholeNumbers.mend(item.item("definition"), "x-").values();
+    if (!quoted.isEmpty()) {
+      throw new IllegalArgumentException(String.join("; ", quoted));
+    }
     String text = describe(vhost, name, isOperator);
     String appliesTo = item.text("apply-to", "all");
     Map<String, Object> settings = item.item("definition").table();

@@ -1,9 +1,12 @@
 package io.quorate.admin.definitions;
 
 import io.quorate.raftqueue.api.catalog.ExtraRoom;
+import io.quorate.raftqueue.api.catalog.QueueArgument;
+import io.quorate.raftqueue.api.catalog.QueueType;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +20,8 @@ public record QueueItem(
   private static final String QUEUE_TYPE = "x-queue-type";
 
   /** Throws {@link IllegalArgumentException} if a value has another type. */
-  public static QueueItem of(JsonItem item) {
+  public static QueueItem of(JsonItem item, Consumer<String> warnings) {
+    Map<QueueArgument, String> quoted = WholeNumbers.mend(item.item("arguments"), "");
     Map<String, Object> arguments = item.item("arguments").table();
     arguments.remove(QUEUE_TYPE, DefinitionsReader.UNDEFINED);
     String type = item.text("type", "");
@@ -25,6 +29,13 @@ public record QueueItem(
     if (!Set.of("", "classic", DefinitionsReader.UNDEFINED).contains(type)) {
       arguments.putIfAbsent(QUEUE_TYPE, type);
     }
+    quoted.forEach(
+        (row, problem) -> {
+          if (row.isChecked(QueueType.of(arguments))) {
+            throw new IllegalArgumentException(problem);
+          }
+          warnings.accept(problem); // clients can declare it so, and then an export has it
+        });
     return new QueueItem(
         item.flag("durable", true),
         item.flag("auto_delete", false),

@@ -41,18 +41,8 @@ public final class Slips {
     this.catalog = catalog;
   }
 
-  /** The slips in the names, the tags and the patterns of a change. */
+  /** The slips in the names, the tags, the patterns, the arguments and the keys of a change. */
   public static List<Slip> of(Catalog catalog, CatalogChange change) {
-    Slips slips = new Slips(catalog);
-    slips.check(change);
-    return slips.found;
-  }
-
-  /**
-   * As {@link #of}, and the slips in arguments and routing keys. A request with those is a client's
-   * declaration, which may have any.
-   */
-  static List<Slip> inFile(Catalog catalog, CatalogChange change) {
     Slips slips = new Slips(catalog);
     slips.check(change);
     slips.checkArguments(change);

@@ -33,7 +33,6 @@ import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
-import io.quorate.raftqueue.api.problems.Slip;
 import io.quorate.raftqueue.api.rights.PasswordHash;
 import io.quorate.raftqueue.api.rights.Permissions;
 import io.quorate.raftqueue.api.stats.QueueStats;
@@ -47,6 +46,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -90,30 +90,29 @@ final class AccessServiceImpl implements Methods.Service {
 
   private CompletableFuture<PutUserResponse> putUser(PutUserRequest request, Call call) {
     PasswordHash password = password(request); // slow, so not on a thread of the broker
+    List<String> warnings = new CopyOnWriteArrayList<>();
     return (request.getCreate()
-            ? createUser(request, password, call.user())
+            ? createUser(request, password, changes.by(call.user()).warning(warnings::add))
             : changes
                 .by(call.user(), request.getForce())
+                .warning(warnings::add)
                 .changeUser(
                     request.getName(), user -> changed(user, request, password), request.getPlan()))
         .thenApply(
             done ->
                 PutUserResponse.newBuilder()
                     .setRandomPassword(request.getRandomPassword())
-                    .addAllWarnings(
-                        Slip.ofTags(request.getTags().getValuesList()).stream()
-                            .map(Slip::text)
-                            .toList())
+                    .addAllWarnings(warnings)
                     .build());
   }
 
   /** The client repeats the call at another node if the first one answers too late. */
   private CompletableFuture<?> createUser(
-      PutUserRequest request, @Nullable PasswordHash password, UserDefinition caller) {
+      PutUserRequest request, @Nullable PasswordHash password, CatalogChanges ofCaller) {
     UserDefinition user = changed(UserItem.newUser(request.getName()), request, password);
     return isCreated(user, request)
         ? CompletableFuture.completedFuture(null)
-        : changes.by(caller).make(new CatalogChange.PutUser(user), request.getPlan());
+        : ofCaller.make(new CatalogChange.PutUser(user), request.getPlan());
   }
 
   /** By an earlier attempt, whose hash has another salt. */

@@ -22,6 +22,7 @@ import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 
 /** Lists and changes shovels and federation. */
@@ -83,6 +84,7 @@ final class BridgeServiceImpl implements Methods.Service {
   private CompletableFuture<SetParameterResponse> setParameter(
       SetParameterRequest request, Call call) {
     ParameterName key = request.getParameter();
+    List<String> warnings = new CopyOnWriteArrayList<>();
     return bridges
         .put(
             call.user(),
@@ -90,8 +92,14 @@ final class BridgeServiceImpl implements Methods.Service {
             key.getComponent(),
             key.getName(),
             Structs.toObject(request.getValue()),
-            request.getPlan())
-        .thenApply(isNew -> SetParameterResponse.newBuilder().setCreated(isNew).build());
+            request.getPlan(),
+            warnings::add)
+        .thenApply(
+            isNew ->
+                SetParameterResponse.newBuilder()
+                    .setCreated(isNew)
+                    .addAllWarnings(warnings)
+                    .build());
   }
 
   private CompletableFuture<DeleteParameterResponse> deleteParameter(

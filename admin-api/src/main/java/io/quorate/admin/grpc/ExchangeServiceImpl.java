@@ -9,6 +9,7 @@ import io.quorate.admin.service.trash.Undo;
 import io.quorate.admin.v1.AddBindingRequest;
 import io.quorate.admin.v1.Binding;
 import io.quorate.admin.v1.DeclareExchangeRequest;
+import io.quorate.admin.v1.DeclareExchangeResponse;
 import io.quorate.admin.v1.DeleteExchangeRequest;
 import io.quorate.admin.v1.DeleteExchangeResponse;
 import io.quorate.admin.v1.Exchange;
@@ -27,6 +28,7 @@ import io.quorate.raftqueue.api.catalog.InternalQueues;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
@@ -47,7 +49,7 @@ final class ExchangeServiceImpl implements Methods.Service {
   public Methods bind(Replies replies) {
     return new Methods(ExchangeServiceGrpc.getServiceDescriptor(), replies)
         .add(ExchangeServiceGrpc.getListExchangesMethod(), this::listExchanges)
-        .addEmpty(ExchangeServiceGrpc.getDeclareExchangeMethod(), this::declareExchange)
+        .add(ExchangeServiceGrpc.getDeclareExchangeMethod(), this::declareExchange)
         .add(ExchangeServiceGrpc.getDeleteExchangeMethod(), this::deleteExchange)
         .add(ExchangeServiceGrpc.getListBindingsMethod(), this::listBindings)
         .addEmpty(ExchangeServiceGrpc.getAddBindingMethod(), this::addBinding)
@@ -92,10 +94,13 @@ final class ExchangeServiceImpl implements Methods.Service {
         });
   }
 
-  private CompletableFuture<?> declareExchange(DeclareExchangeRequest request, Call call) {
+  private CompletableFuture<DeclareExchangeResponse> declareExchange(
+      DeclareExchangeRequest request, Call call) {
     Exchange given = request.getExchange();
     String vhost = Replies.vhost(given.getVhost());
-    return operations(call, vhost, request.getPlan())
+    List<String> warnings = new CopyOnWriteArrayList<>();
+    return services
+        .operations(call.asClient(vhost), vhost, request.getPlan(), warnings::add)
         .declareExchange(
             new ExchangeDefinition(
                 vhost,
@@ -104,7 +109,8 @@ final class ExchangeServiceImpl implements Methods.Service {
                 given.getDurable(),
                 given.getAutoDelete(),
                 given.getInternal(),
-                Structs.toMap(given.getArguments())));
+                Structs.toMap(given.getArguments())))
+        .thenApply(isNew -> DeclareExchangeResponse.newBuilder().addAllWarnings(warnings).build());
   }
 
   private CompletableFuture<DeleteExchangeResponse> deleteExchange(

@@ -18,7 +18,6 @@ import io.quorate.admin.v1.SetPolicyResponse;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
-import io.quorate.raftqueue.api.problems.UnusedSettings;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -62,7 +61,7 @@ final class PolicyServiceImpl implements Methods.Service {
                 SetPolicyResponse.newBuilder()
                     .setImpact(impact)
                     .setQueues(broker.catalog().queuesOf(policy).size())
-                    .addAllWarnings(new UnusedSettings(broker.catalog()).warningsOf(policy))
+                    .addAllWarnings(services.policies().warningsOf(policy))
                     .build(),
             services.executor());
   }

@@ -55,6 +55,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 
 /** Lists, shows, purges and deletes queues. */
 final class QueueServiceImpl implements Methods.Service {
@@ -125,19 +127,26 @@ final class QueueServiceImpl implements Methods.Service {
       DeclareQueueRequest request, Call call) {
     String vhost = Replies.vhost(request.getVhost());
     Map<String, Object> arguments = Structs.toMap(request.getArguments());
-    return declare(call.asClient(vhost), vhost, request, arguments)
-        .thenApply(isNew -> DeclareQueueResponse.newBuilder().setCreated(isNew).build());
+    List<String> warnings = new CopyOnWriteArrayList<>();
+    return declare(call.asClient(vhost), vhost, request, arguments, warnings::add)
+        .thenApply(
+            isNew ->
+                DeclareQueueResponse.newBuilder()
+                    .setCreated(isNew)
+                    .addAllWarnings(warnings)
+                    .build());
   }
 
   private CompletableFuture<Boolean> declare(
       UserDefinition user,
       String vhost,
       DeclareQueueRequest request,
-      Map<String, Object> arguments) {
+      Map<String, Object> arguments,
+      Consumer<String> warnings) {
     String name = request.getName();
     if (request.getPartitions() == 0 && request.getBindingKeysCount() == 0) {
       return services
-          .operations(user, vhost, request.getPlan())
+          .operations(user, vhost, request.getPlan(), warnings)
           .putQueue(new NewQueue(name, true, false, request.getAutoDelete(), arguments));
     } else if (request.getAutoDelete()) {
       throw Replies.invalid("invalid auto_delete: expected false for a super stream");

@@ -173,7 +173,7 @@ record Call(
    * a change has just refreshed the catalog.
    */
   VhostOperations operations() {
-    return services.operations(user, vhost(), false);
+    return services.operations(user, vhost(), false, this::warn);
   }
 
   /** Looks again in the latest catalog before it fails with 404. */

@@ -5,7 +5,10 @@ import io.quorate.admin.service.Operation;
 import io.vertx.core.http.HttpMethod;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -99,6 +102,24 @@ record Endpoint(
 
   List<String> parameterNames() {
     return names(query);
+  }
+
+  /** The fields with which a GET of the same path replies, if this is a PUT. */
+  Set<String> fieldsShown(List<Endpoint> all) {
+    if (!method.equals(HttpMethod.PUT)) {
+      return Set.of();
+    }
+    String shape = shape();
+    return all.stream()
+        .filter(other -> !other.isChange() && other.shape().equals(shape))
+        .flatMap(other -> other.replies.values().stream())
+        .flatMap(reply -> reply.type() == null ? Stream.empty() : Json.namesOf(reply.type()))
+        .collect(Collectors.toUnmodifiableSet());
+  }
+
+  /** Two routes can have different names for the same part of a path. */
+  private String shape() {
+    return path.replaceAll(":\\w+", ":");
   }
 
   private static List<String> names(List<String> declared) {

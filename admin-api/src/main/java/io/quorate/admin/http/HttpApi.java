@@ -336,7 +336,7 @@ public final class HttpApi implements AutoCloseable {
 
   private Call call(
       RoutingContext context, Endpoint endpoint, List<Map.Entry<String, String>> parameters) {
-    Input input = new Input(endpoint, new Warnings());
+    Input input = new Input(endpoint, endpoints, new Warnings());
     Map<String, String> headers = new HashMap<>();
     MultiMap given = context.request().headers();
     given.forEach((name, value) -> headers.put(name.toLowerCase(Locale.ROOT), value));

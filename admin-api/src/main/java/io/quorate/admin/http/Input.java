@@ -19,8 +19,10 @@ import java.util.stream.Stream;
  * Decides what becomes of input that a route does not understand. An own route refuses all of it. A
  * route of RabbitMQ refuses what is almost certainly a mistake, and warns of the rest, because
  * RabbitMQ's tools send more than it reads.
+ *
+ * @param all the endpoints of the API
  */
-record Input(Endpoint endpoint, Warnings warnings) {
+record Input(Endpoint endpoint, List<Endpoint> all, Warnings warnings) {
 
   /**
    * RabbitMQ's tools repeat the path, other fields or the inputs of their forms by these names, or
@@ -89,6 +91,9 @@ record Input(Endpoint endpoint, Warnings warnings) {
   /** Whoever sends one of them counts on a change being left undone. */
   private static final List<String> SAFEGUARDS =
       List.of("dry_run", "plan", "if-empty", "if-unused");
+
+  /** A name with one of these words stands for the safeguard {@code if-} and the word. */
+  private static final List<String> CONDITIONS = List.of("empty", "unused");
 
   /** Parameters that do nothing without another one. */
   private static final Map<String, String> NEEDS =
@@ -174,11 +179,14 @@ record Input(Endpoint endpoint, Warnings warnings) {
           "the field %s is given twice: expected it once".formatted(quoted(twice.get())));
     }
     List<String> known = endpoint.fieldNames();
-    for (String name : unknownFields(body, known)) {
+    for (String name : unknownFields(body)) {
       boolean isSet = isSet(body.json().get(name));
       refuseSlip("field", name, known);
       refuseMisplaced("field", name, endpoint.parameterNames(), "in the URL");
       refuseSafeguard("field", name, isSet);
+      if (isSet && endpoint.isChange()) {
+        refuseWord(name, known.stream().filter(one -> !body.has(one)).toList());
+      }
       if (isSet || endpoint.isOwn()) {
         doubt(unknown("field", name, known));
       }
@@ -213,12 +221,31 @@ record Input(Endpoint endpoint, Warnings warnings) {
     unknownFields(object, known).forEach(name -> checkName("field", name, known));
   }
 
+  /** For a body that lacks a field which matters, so that any unknown one may stand for it. */
+  void refuseUnknownFields(JsonItem body, String expected) {
+    for (String name : unknownFields(body)) {
+      if (isSet(body.json().get(name))) {
+        throw HttpError.badRequest(
+            "unknown field %s: expected %s".formatted(quoted(name), expected));
+      }
+    }
+  }
+
   /** Checks a name that the caller has chosen from a fixed set. */
   void checkName(String kind, String name, Collection<String> known) {
     if (!known.contains(name)) {
       refuseSlip(kind, name, known);
       doubt(unknown(kind, name, known));
     }
+  }
+
+  /** Programs read an object, change a field, and send the whole back. */
+  private List<String> unknownFields(JsonItem body) {
+    List<String> unknown = unknownFields(body, endpoint.fieldNames());
+    if (!unknown.isEmpty() && !endpoint.isOwn()) {
+      unknown.removeAll(endpoint.fieldsShown(all));
+    }
+    return unknown;
   }
 
   private List<String> unknownFields(JsonItem object, Collection<String> known) {
@@ -252,6 +279,14 @@ record Input(Endpoint endpoint, Warnings warnings) {
     }
   }
 
+  private static void refuseWord(String name, List<String> absent) {
+    Optional<String> meant = Suggestions.withWord(name, absent);
+    if (meant.isPresent()) {
+      throw HttpError.badRequest(
+          "unknown field %s: expected '%s'".formatted(quoted(name), meant.get()));
+    }
+  }
+
   private static void refuseMisplaced(String kind, String name, List<String> others, String place) {
     Optional<String> meant = meant(name, others);
     if (meant.isPresent()) {
@@ -261,11 +296,24 @@ record Input(Endpoint endpoint, Warnings warnings) {
   }
 
   private void refuseSafeguard(String kind, String name, boolean isSet) {
-    if (isSet && endpoint.isChange() && meant(name, SAFEGUARDS).isPresent()) {
-      throw HttpError.badRequest(
-          "unknown %s %s: this route would make its change in spite of it"
-              .formatted(kind, quoted(name)));
+    if (!isSet || !endpoint.isChange()) {
+      return;
     }
+    Optional<String> meant = meant(name, SAFEGUARDS).or(() -> condition(name));
+    if (meant.isPresent()) {
+      String problem =
+          endpoint.parameterNames().contains(meant.get())
+              ? "expected '%s' in the URL".formatted(meant.get())
+              : "this route would make its change in spite of it";
+      throw HttpError.badRequest("unknown %s %s: %s".formatted(kind, quoted(name), problem));
+    }
+  }
+
+  private static Optional<String> condition(String name) {
+    return CONDITIONS.stream()
+        .filter(word -> Suggestions.mentions(start(name), word))
+        .findFirst()
+        .map(word -> "if-" + word);
   }
 
   private void doubt(String problem) {

@@ -124,7 +124,14 @@ record ParameterResource(Services services) implements Routes.Resource {
       Object value = call.body().table().get("value");
       return services
           .bridges()
-          .put(call.user(), call.vhost(), call.path("component"), call.path("name"), value, false);
+          .put(
+              call.user(),
+              call.vhost(),
+              call.path("component"),
+              call.path("name"),
+              value,
+              false,
+              call::warn);
     }
     requireAdministrator(call);
     JsonItem body = call.body().require("value");

@@ -10,7 +10,6 @@ import io.quorate.admin.service.Services;
 import io.quorate.admin.service.impact.PolicyImpact;
 import io.quorate.admin.v1.ChangeImpact;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
-import io.quorate.raftqueue.api.problems.UnusedSettings;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -130,7 +129,7 @@ record PolicyResource(Services services, boolean isOperator) implements Routes.R
       Call call, PolicyDefinition policy, CompletableFuture<T> change) {
     return change.thenApplyAsync(
         result -> {
-          new UnusedSettings(call.catalog()).warningsOf(policy).forEach(call::warn);
+          services.policies().warningsOf(policy).forEach(call::warn);
           return result;
         },
         services.executor());

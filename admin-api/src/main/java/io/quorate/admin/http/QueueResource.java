@@ -307,7 +307,7 @@ record QueueResource(Services services, History history, BulkyCalls lists)
   private CompletableFuture<Boolean> declare(Call call) {
     VhostOperations operations = call.operations();
     String name = call.path("queue");
-    QueueItem item = QueueItem.of(call.body());
+    QueueItem item = QueueItem.of(call.body(), call::warn);
     Map<String, Object> arguments =
         call.catalog().queue(call.vhost(), name) == null
             ? item.newArguments(

@@ -7,7 +7,6 @@ import io.quorate.admin.service.Accounts;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
-import io.quorate.raftqueue.api.problems.Slip;
 import io.quorate.raftqueue.api.rights.PasswordHash;
 import java.util.Base64;
 import java.util.List;
@@ -153,7 +152,7 @@ record UserResource(Services services) implements Routes.Resource {
     }
     return services
         .accounts()
-        .putUser(call.user(), call.path("user"), call.flag(FORCE), given::applyTo)
+        .putUser(call.user(), call.path("user"), call.flag(FORCE), call::warn, given::applyTo)
         .thenApply(done -> known == null);
   }
 
@@ -161,9 +160,11 @@ record UserResource(Services services) implements Routes.Resource {
     JsonItem body = call.body();
     if (body.has("password") && body.has("password_hash")) {
       throw HttpError.badRequest("expected password or password_hash, got both");
+    } else if (!body.has("password") && !body.has("password_hash")) {
+      // Such a request is valid and leaves the user without a password, so a slip would not show.
+      call.input().refuseUnknownFields(body, "'password' or 'password_hash'");
     }
     call.input().checkFields(body.item("limits"), UserDefinition.LIMITS);
-    Slip.ofTags(body.texts("tags")).forEach(slip -> call.warn(slip.text()));
     return new UserItem(body, "", call::warn);
   }
 
@@ -175,6 +176,7 @@ record UserResource(Services services) implements Routes.Resource {
             call.user(),
             call.path("user"),
             /* isForced= */ false,
+            call::warn,
             old -> {
               if (call.catalog().user(old.name()) != null) {
                 throw HttpError.badRequest("User \"%s\" already exists".formatted(old.name()));
@@ -189,6 +191,7 @@ record UserResource(Services services) implements Routes.Resource {
     return services
         .changes()
         .by(call.user(), call.flag(FORCE))
+        .warning(call::warn)
         .changeUser(
             call.path("user"),
             old ->

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -65,11 +66,16 @@ public final class Accounts {
 
   /** Creates or changes a user. The change gets the latest definition, or an empty one. */
   public CompletableFuture<?> putUser(
-      UserDefinition caller, String name, boolean isForced, UnaryOperator<UserDefinition> change) {
+      UserDefinition caller,
+      String name,
+      boolean isForced,
+      Consumer<String> warnings,
+      UnaryOperator<UserDefinition> change) {
     Supplier<UserDefinition> latest =
         () -> Objects.requireNonNullElse(broker.catalog().user(name), UserItem.newUser(name));
     return changes
         .by(caller, isForced)
+        .warning(warnings)
         .changeLatest(() -> new CatalogChange.PutUser(change.apply(latest.get())), false);
   }
 

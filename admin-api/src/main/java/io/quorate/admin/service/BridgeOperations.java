@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -104,7 +105,8 @@ public final class BridgeOperations {
       String component,
       String name,
       @Nullable Object value,
-      boolean isPlan) {
+      boolean isPlan,
+      Consumer<String> warnings) {
     requireChange(user, vhost, component);
     if (value == null) {
       throw new RefusedException(Reason.COMMAND_INVALID, "'value' is missing");
@@ -112,6 +114,7 @@ public final class BridgeOperations {
     boolean isNew = find(vhost, component, name) == null;
     return changes
         .by(user)
+        .warning(warnings)
         .make(new CatalogChange.PutParameter(check(user, vhost, component, name, value)), isPlan)
         .thenCompose(
             done ->

@@ -3,18 +3,22 @@ package io.quorate.admin.service;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.quorate.admin.definitions.CatalogChanges;
+import io.quorate.admin.definitions.Slips;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.problems.Slip;
+import io.quorate.raftqueue.api.problems.UnusedSettings;
 import io.quorate.raftqueue.api.rights.AnswerPendingException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Finds and changes policies and operator policies, by the rights of a user. Thread-safe. */
@@ -45,6 +49,15 @@ public final class PolicyChanges {
     requireRight(user, policy.vhost(), policy.operator());
     return requireAccess(user, policy.vhost(), policy.name(), policy)
         .thenCompose(granted -> changes.by(user).make(new CatalogChange.PutPolicy(policy), isPlan));
+  }
+
+  /** What the author of a policy that {@link #put} has accepted should know about it. */
+  public List<String> warningsOf(PolicyDefinition policy) {
+    return Stream.concat(
+            Slips.of(broker.catalog(), new CatalogChange.PutPolicy(policy)).stream()
+                .map(Slip::text),
+            new UnusedSettings(broker.catalog()).warningsOf(policy).stream())
+        .toList();
   }
 
   public CompletableFuture<?> delete(

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /**
  * The administration of a cluster through one node, which the gRPC API and the HTTP API share.
@@ -102,12 +103,18 @@ public record Services(
    * @throws RefusedException ACCESS_REFUSED if the user has no permissions in it
    */
   public VhostOperations operations(UserDefinition user, String vhost, boolean isPlan) {
+    return operations(user, vhost, isPlan, warning -> {});
+  }
+
+  /** As {@link #operations(UserDefinition, String, boolean)}, with the warnings of declarations. */
+  public VhostOperations operations(
+      UserDefinition user, String vhost, boolean isPlan, Consumer<String> warnings) {
     return new VhostOperations(
         broker,
         access(user, vhost),
         vhost,
         null,
-        change -> changes().by(user).make(change, isPlan));
+        change -> changes().by(user).warning(warnings).make(change, isPlan));
   }
 
   /** As {@link #operations}, for definitions that return from the trash with their old names. */

@@ -50,7 +50,7 @@ final class HttpDifferences {
                       && m.steps().stream().filter(one -> one.startsWith("PUT vhosts")).count()
                           > 1),
           new Difference(
-              "Some omitted fields, quoted numbers and content types are refused.",
+              "Some omitted fields and content types are refused, and so is a number in quotes as a limit or as a message's `delivery_mode`.",
               "Such requests are accepted.",
               "Existing scripts for Quorate may send them.",
               m ->

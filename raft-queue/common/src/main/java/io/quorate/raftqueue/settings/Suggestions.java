@@ -38,6 +38,23 @@ public final class Suggestions {
                 .thenComparing(Comparator.naturalOrder()));
   }
 
+  /**
+   * The first name that has the given one as a whole word, as {@code routing_key} has {@code key}.
+   *
+   * @param absent the valid names that the input lacks
+   */
+  public static Optional<String> withWord(String given, Collection<String> absent) {
+    return absent.stream()
+        .filter(name -> NO_LETTER.splitAsStream(name).anyMatch(given::equalsIgnoreCase))
+        .findFirst();
+  }
+
+  /** Whether a name contains a word, or has a near miss of it among its words. */
+  public static boolean mentions(String given, String word) {
+    return letters(given).contains(word)
+        || NO_LETTER.splitAsStream(given).anyMatch(one -> resembles(letters(one), word));
+  }
+
   private static String letters(String name) {
     return NO_LETTER
         .matcher(Normalizer.normalize(name, Normalizer.Form.NFKC))

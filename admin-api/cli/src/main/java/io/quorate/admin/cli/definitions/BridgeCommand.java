@@ -141,6 +141,7 @@ public final class BridgeCommand extends CommandGroup {
                   .build();
     }
     String outcome = reply.getCreated() ? " is created" : " is replaced";
+    reply.getWarningsList().forEach(root::printNote);
     root.printLine(reply, target.title() + outcome + Words.onlyPlanned(plan));
     if (!plan && value.getStructValue().containsFields("src-exchange")) {
       warnUnlessBound(target);

@@ -117,6 +117,7 @@ public final class ExchangeCommand extends CommandGroup {
             .build();
     DeclareExchangeResponse reply =
         root.call(ExchangeServiceGrpc.getDeclareExchangeMethod(), request);
+    reply.getWarningsList().forEach(root::printNote);
     root.printLine(reply, "exchange " + name + " is declared" + Words.onlyPlanned(plan));
   }
 

@@ -211,6 +211,7 @@ public final class QueueCommand extends CommandGroup {
       throw invalid("invalid --partitions: expected 1 or more, got " + kind.partitions);
     }
     DeclareQueueResponse reply = root.call(QueueServiceGrpc.getDeclareQueueMethod(), request);
+    reply.getWarningsList().forEach(root::printNote);
     String outcome = reply.getCreated() ? " is declared" : " exists";
     String what =
         kind.partitions == null && kind.bindingKeys.isEmpty() ? "queue " : "super stream ";

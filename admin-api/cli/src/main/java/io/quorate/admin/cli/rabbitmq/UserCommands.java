@@ -29,7 +29,7 @@ final class UserCommands {
     all.put("clear_password NAME", call -> change(call, "Clearing", "password", ""));
     all.put(
         "set_user_tags NAME [TAG...]",
-        call -> change(call, "Setting", "tags", call.argumentsFrom(2)));
+        call -> change(call, "Setting", "tags", String.join(",", call.argumentsFrom(2))));
     all.put("list_users", UserCommands::list);
     all.put(
         "set_permissions NAME CONFIGURE WRITE READ [--vhost]", call -> grant(call, PERMISSIONS));

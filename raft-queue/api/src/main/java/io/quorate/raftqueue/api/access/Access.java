@@ -291,10 +291,15 @@ public final class Access {
     NameSet reach = NameSet.around(policy.pattern());
     boolean isOfExchanges = policy.appliesTo().equals("exchanges");
     for (String name : reach.literals()) {
+      // The first check words the refusal, so it is that of a queue which has the name.
+      boolean isQueue = !isOfExchanges && catalog.queue(vhost, name) != null;
+      if (isQueue) {
+        requireQueue(right, name);
+      }
       if (isOfExchanges || policy.appliesTo().equals("all")) {
         requireExchange(right, name);
       }
-      if (!isOfExchanges) {
+      if (!isOfExchanges && !isQueue) {
         requireQueue(right, name);
       }
     }

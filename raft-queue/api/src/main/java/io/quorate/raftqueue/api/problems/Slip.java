@@ -7,6 +7,7 @@ import io.quorate.raftqueue.system.TextFile;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * Something that a person has typed, which is valid but hardly meant.
@@ -14,6 +15,8 @@ import java.util.Optional;
  * @param isRefused whether nobody means it; otherwise it gets a warning
  */
 public record Slip(String text, boolean isRefused) {
+
+  private static final Pattern SEPARATOR = Pattern.compile("[\\s\\h,;|]+");
 
   /** The tags that give no right, sorted. A near miss of a tag that gives one is refused. */
   public static List<Slip> ofTags(Collection<String> tags) {
@@ -25,6 +28,13 @@ public record Slip(String text, boolean isRefused) {
   }
 
   private static Slip ofTag(String tag) {
+    List<String> words = SEPARATOR.splitAsStream(tag).toList();
+    if (words.size() > 1 && words.stream().allMatch(Slip::resemblesTag)) {
+      return new Slip(
+          "the tag '%s' gives no right: expected %d separate tags"
+              .formatted(PlainText.printable(tag), words.size()),
+          true);
+    }
     Optional<String> meant = Suggestions.nearMiss(tag, UserDefinition.TAGS);
     String expected =
         meant
@@ -33,6 +43,11 @@ public record Slip(String text, boolean isRefused) {
     return new Slip(
         "the tag '%s' gives no right: %s".formatted(PlainText.printable(tag), expected),
         meant.isPresent());
+  }
+
+  private static boolean resemblesTag(String word) {
+    return UserDefinition.TAGS.contains(word)
+        || Suggestions.nearMiss(word, UserDefinition.TAGS).isPresent();
   }
 
   /**
