@@ -46,6 +46,7 @@ public final class BoundedServerChannel extends NioServerSocketChannel {
               @Override
               public void channelRead(ChannelHandlerContext context, Object accepted) {
                 fixBuffers((Channel) accepted);
+                watchHandshake((Channel) accepted);
                 context.fireChannelRead(accepted); // gives it an event loop
                 onAccepted((Channel) accepted);
               }
@@ -61,20 +62,24 @@ public final class BoundedServerChannel extends NioServerSocketChannel {
     }
   }
 
+  /** Once the connection has an event loop, it can fail and lose its handlers at any moment. */
+  private void watchHandshake(Channel connection) {
+    String client =
+        connection.remoteAddress() instanceof InetSocketAddress address
+            ? NetUtil.toSocketAddressString(address)
+            : "unknown";
+    connection.closeFuture().addListener(closed -> logFailedHandshake(connection, client));
+  }
+
   private void onAccepted(Channel connection) {
     if (!connection.isOpen()) {
       return;
     }
     connections.add(connection);
-    String client =
-        connection.remoteAddress() instanceof InetSocketAddress address
-            ? NetUtil.toSocketAddressString(address)
-            : "unknown";
     connection
         .closeFuture()
         .addListener(
             closed -> {
-              logFailedHandshake(connection, client);
               try {
                 eventLoop().execute(() -> onClosed(connection));
               } catch (RejectedExecutionException e) {
