@@ -131,6 +131,17 @@ function noteGaps(asker: object, missing: string[]) {
   onGaps([...new Set([...gaps.values()].flat())].sort())
 }
 
+/** Asks for figures that stay on the screen. The page names what they lack, until the subject changes or the component goes. */
+export function useGetShown(subject: string | null) {
+  const asker = useRef(null)
+  useEffect(() => () => noteGaps(asker, []), [subject])
+  return async <T>(address: string, isOver: () => boolean) => {
+    const { text, missing } = await send('GET', address, undefined, {})
+    isOver() || noteGaps(asker, missing)
+    return parse<T>(text)
+  }
+}
+
 /** Such as "node 3, shard 1"; empty while all figures on the screen are whole. For one component. */
 export function useMissing() {
   const [missing, setMissing] = useState('')
@@ -154,6 +165,7 @@ export function useFigures<T>(address: string | null, everyMs = 5000, subject = 
   const [state, setState] = useState<{ subject: string | null; value?: T; error?: ApiError }>({ subject })
   const refresh = useRef(() => {})
   const asked = useRef<string | null>(null)
+  const getShown = useGetShown(subject)
   useEffect(() => {
     const delayMs = asked.current === null ? 0 : TYPING_MS
     asked.current = address
@@ -162,11 +174,8 @@ export function useFigures<T>(address: string | null, everyMs = 5000, subject = 
     }
     const { run, end } = repeat(async (isOver) => {
       try {
-        const { text, missing } = await send('GET', address, undefined, {})
-        if (!isOver()) {
-          setState({ subject, value: parse<T>(text) })
-          noteGaps(asked, missing)
-        }
+        const value = await getShown<T>(address, isOver)
+        isOver() || setState({ subject, value })
       } catch (error) {
         isOver() || setState((old) => ({ subject, value: old.subject === subject ? old.value : undefined, error: error as ApiError }))
       }
@@ -174,7 +183,6 @@ export function useFigures<T>(address: string | null, everyMs = 5000, subject = 
     refresh.current = run
     return end
   }, [address, everyMs])
-  useEffect(() => () => noteGaps(asked, []), [subject])
   const isCurrent = state.subject === subject
   return { value: isCurrent ? state.value : undefined, error: isCurrent ? state.error : undefined, refresh: () => refresh.current() }
 }

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import uPlot from 'uplot'
-import { ApiError, type Page, type Rate, TYPING_MS, get, query, repeat } from './api'
+import { ApiError, type Page, type Rate, TYPING_MS, get, query, repeat, useGetShown } from './api'
 import { count, duration, rate } from './format'
 
 export const Problem = ({ error }: { error?: Error }) => (error ? <p class="problem" role="alert">{error.message}</p> : null)
@@ -367,13 +367,14 @@ export function PagedTable<T>({ address, filter, columns, keyOf, nameOf, label, 
     }
   }, [])
 
+  const getShown = useGetShown(request)
   const firstPage = Math.floor(range[0] / PAGE)
   const lastPage = Math.floor(Math.min(range[1], Math.max(0, (pages.count ?? 1) - 1)) / PAGE)
   useEffect(() => {
     const read = async (isOver: () => boolean) => {
       for (let page = firstPage; page <= lastPage && !isOver(); page++) {
         try {
-          const reply = await get<Page<T>>(`${request}&page=${page + 1}&page_size=${PAGE}`)
+          const reply = await getShown<Page<T>>(`${request}&page=${page + 1}&page_size=${PAGE}`, isOver)
           if (isOver()) {
             return
           }
