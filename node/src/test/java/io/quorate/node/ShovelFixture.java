@@ -134,8 +134,8 @@ abstract class ShovelFixture {
   }
 
   void put(String keys) throws Exception {
-    api.succeed(
-        "PUT", "parameters/shovel/%2F/" + name, "{'value':{'reconnect-delay':0.2," + keys + "}}");
+    String delay = keys.contains("'reconnect-delay'") ? "" : "'reconnect-delay':0.2,";
+    api.succeed("PUT", "parameters/shovel/%2F/" + name, "{'value':{" + delay + keys + "}}");
   }
 
   void put(Route route, String keys) throws Exception {
