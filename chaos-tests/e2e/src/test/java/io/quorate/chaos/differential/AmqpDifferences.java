@@ -167,7 +167,8 @@ final class AmqpDifferences {
     if (m.is(OUTCOME, "HTTP [45]00", "HTTP 201")) {
       return m.isAt(
           IGNORED_KEYS
-              + "|\"delayed-retry-|operator-policies.*\"consumer-timeout|\"priority\":\"1");
+              + "|\"delayed-retry-|operator-policies.*\"consumer-timeout|\"priority\":\"1"
+              + "|\"definition\".*\":\\d+\\.0[,}]");
     }
     return rabbitMqSays(m, "exchange type 'x-(random|modulus-hash|delayed-message)'")
         || (m.is(OUTCOME, "channel 406", ACCEPTED)
