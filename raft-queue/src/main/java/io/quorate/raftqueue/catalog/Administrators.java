@@ -1,55 +1,74 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.log.v1.AdministratorGuard;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.CatalogChange.UserChange;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses a change of a user after which no administrator can log in. Apply asks here, so that of
- * two concurrent changes the second one sees the first.
+ * Decides whether a change of a user leaves an administrator who can log in. The {@link Verdict}
+ * names the users on which that rests, so that of two concurrent changes the second one fails.
  */
 final class Administrators {
 
   private Administrators() {}
 
-  /** The guard for the verdict on a change; null if it has none. */
-  static @Nullable AdministratorGuard guard(CatalogChange change) {
-    CatalogChange.Guard guard = change instanceof CatalogChange.UserChange c ? c.guard() : null;
-    return guard == null
-        ? null
-        : AdministratorGuard.newBuilder()
-            .setHasRoles(guard.hasRoles())
-            .setPasswordlessUser(guard.passwordlessUser())
-            .build();
-  }
-
   /** Returns null unless the change takes the last administrator away. */
-  static @Nullable Refused check(
-      CatalogChange.UserChange change,
-      @Nullable AdministratorGuard guard,
-      Map<String, UserDefinition> users) {
-    UserDefinition before = users.get(change.name());
-    if (guard == null
-        || before == null
-        || !canLogIn(before, guard)
-        || (change instanceof CatalogChange.PutUser put && canLogIn(put.user(), guard))
-        || users.values().stream()
-            .anyMatch(other -> !other.name().equals(before.name()) && canLogIn(other, guard))) {
+  static @Nullable Refused check(CatalogChange change, Map<String, UserDefinition> users) {
+    if (!(change instanceof UserChange ofUser)
+        || !removesAdministrator(ofUser, users)
+        || !revisionsOfOthers(ofUser, users).isEmpty()) {
       return null;
     }
     return Refusals.precondition(
         ("user '%s' is the last administrator who can log in: expected another user with the tag"
                 + " administrator and a password. Create one first, or force the change of this user")
-            .formatted(before.name()));
+            .formatted(ofUser.name()));
   }
 
-  private static boolean canLogIn(UserDefinition user, AdministratorGuard guard) {
-    return user.tags().contains(UserDefinition.ADMINISTRATOR)
+  /** The revisions of users, of which one must be unchanged; empty if any may change. */
+  static Map<String, Long> reliedOn(CatalogChange change, Map<String, UserDefinition> users) {
+    if (!(change instanceof UserChange ofUser) || ofUser.guard() == null) {
+      return Map.of();
+    } else if (removesAdministrator(ofUser, users)) {
+      return revisionsOfOthers(ofUser, users);
+    } else if (change instanceof CatalogChange.PutUser) {
+      return Map.of(); // it names the revision that it replaces
+    }
+    // The user could become the last administrator before its deletion is applied.
+    Map<String, Long> revisions = revisionsOfOthers(ofUser, users);
+    UserDefinition user = users.get(ofUser.name());
+    revisions.put(ofUser.name(), user == null ? UserDefinition.NEW : user.revision());
+    return revisions;
+  }
+
+  private static boolean removesAdministrator(
+      UserChange change, Map<String, UserDefinition> users) {
+    UserDefinition before = users.get(change.name());
+    return before != null
+        && canLogIn(before, change)
+        && !(change instanceof CatalogChange.PutUser put && canLogIn(put.user(), change));
+  }
+
+  private static Map<String, Long> revisionsOfOthers(
+      UserChange change, Map<String, UserDefinition> users) {
+    Map<String, Long> revisions = new TreeMap<>();
+    users.values().stream()
+        .filter(other -> !other.name().equals(change.name()) && canLogIn(other, change))
+        .forEach(other -> revisions.put(other.name(), other.revision()));
+    return revisions;
+  }
+
+  /** No user counts for a change without a guard. */
+  private static boolean canLogIn(UserDefinition user, UserChange change) {
+    CatalogChange.Guard guard = change.guard();
+    return guard != null
+        && user.tags().contains(UserDefinition.ADMINISTRATOR)
         && (user.password() != null
-            || guard.getHasRoles()
-            || user.name().equals(guard.getPasswordlessUser()));
+            || guard.hasRoles()
+            || user.name().equals(guard.passwordlessUser()));
   }
 }

@@ -469,22 +469,33 @@ final class CatalogState {
   }
 
   private CommandResult changeUser(CatalogChange.UserChange change, Verdict verdict) {
-    Refused lockout = Administrators.check(change, verdict.administrators(), users);
-    if (lockout != null) {
-      return lockout;
+    Refused refused = verdict.refusal();
+    if (refused != null) {
+      return refused;
+    } else if (!hasAnyRevision(verdict.userRevisions())) {
+      return Refusals.precondition(
+          "user '%s' may be the last administrator, because the others have just changed; try again"
+              .formatted(change.name()));
     } else if (change instanceof PutUser put) {
-      return putUser(put.user(), verdict);
+      return putUser(put.user());
     }
     changes.note(users.get(change.name()), null);
     onAccessChanged(users.remove(change.name()) != null);
     return CommandResult.DONE;
   }
 
-  private CommandResult putUser(UserDefinition user, Verdict verdict) {
-    Refused refused = verdict.refusal();
-    if (refused != null) {
-      return refused;
+  /** True also if the verdict names no user. */
+  private boolean hasAnyRevision(Map<String, Long> revisions) {
+    for (Map.Entry<String, Long> expected : revisions.entrySet()) {
+      UserDefinition user = users.get(expected.getKey());
+      if (expected.getValue() == (user == null ? UserDefinition.NEW : user.revision())) {
+        return true;
+      }
     }
+    return revisions.isEmpty();
+  }
+
+  private CommandResult putUser(UserDefinition user) {
     for (String vhost : user.vhosts()) {
       if (!vhosts.containsKey(vhost)) { // deleted meanwhile: a later one belongs to others
         return Refusals.noVhost(vhost);

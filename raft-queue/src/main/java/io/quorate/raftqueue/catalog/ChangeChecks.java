@@ -54,13 +54,11 @@ final class ChangeChecks {
     }
     Verdict verdict = catalog.read(s -> Validity.judge(complete, s));
     proposal.setVerdict(verdict.encode());
-    if (complete instanceof CatalogChange.UserChange c
-        && state.membership().level() < Release.LEVEL_5) {
-      // Release 0.4.0 would apply the change in spite of the guard, so only this node checks it.
-      proposal.getVerdictBuilder().clearAdministrators();
-      CommandResult.Refused lockout =
-          catalog.read(s -> Administrators.check(c, verdict.administrators(), s.users()));
-      if (lockout != null) {
+    if (state.membership().level() < Release.LEVEL_5) {
+      // Release 0.4.0 knows no revisions in a verdict, and deletes a user in spite of a refusal.
+      proposal.getVerdictBuilder().clearUserRevisions();
+      CommandResult.Refused lockout = verdict.refusal();
+      if (lockout != null && complete instanceof CatalogChange.DeleteUser) {
         throw lockout.toException();
       }
     }

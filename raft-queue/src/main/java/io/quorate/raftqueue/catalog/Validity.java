@@ -45,12 +45,12 @@ final class Validity {
       }
     }
     return new Verdict(
-        refusal,
+        refusal == null ? Administrators.check(change, state.users()) : refusal,
         bindingProblems,
         extraQueues(change, state),
         false,
         null,
-        Administrators.guard(change));
+        Administrators.reliedOn(change, state.users()));
   }
 
   /**
@@ -62,7 +62,7 @@ final class Validity {
     BindingDefinition binding = binding(change);
     Set<String> unfit = binding == null ? Set.of() : Level1Rules.unfitSources(binding);
     if (isAccepted && unfit.isEmpty()) {
-      return new Verdict(null, Map.of(), 0, true, null, null);
+      return new Verdict(null, Map.of(), 0, true, null, Map.of());
     }
     Verdict present = judge(change, state);
     Refused needsLevel = Refusals.needsLevel2();
@@ -77,7 +77,7 @@ final class Validity {
         0,
         true,
         null,
-        null);
+        Map.of());
   }
 
   private static @Nullable BindingDefinition binding(CatalogChange change) {

@@ -1,6 +1,5 @@
 package io.quorate.raftqueue.catalog;
 
-import io.quorate.log.v1.AdministratorGuard;
 import io.quorate.log.v1.StoredVerdict;
 import io.quorate.log.v1.TrashVerdict;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
@@ -22,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param extraQueues by how many queues a declaration may exceed the limit of its virtual host
  * @param isOfLevel1 whether a redeclaration must repeat all arguments that level 1 compares
  * @param trash null unless the change is a deletion that concerns the trash
- * @param administrators null unless a change of a user must leave an administrator
+ * @param userRevisions of users, of which one must still have it; empty if the change needs none
  */
 record Verdict(
     @Nullable Refused refusal,
@@ -30,7 +29,7 @@ record Verdict(
     int extraQueues,
     boolean isOfLevel1,
     @Nullable TrashVerdict trash,
-    @Nullable AdministratorGuard administrators) {
+    Map<String, Long> userRevisions) {
 
   StoredVerdict encode() {
     StoredVerdict.Builder stored =
@@ -40,10 +39,7 @@ record Verdict(
     if (refusal != null) {
       stored.setReason(refusal.reason().name()).setText(refusal.text());
     }
-    if (administrators != null) {
-      stored.setAdministrators(administrators);
-    }
-    return stored.build();
+    return stored.putAllUserRevisions(userRevisions).build();
   }
 
   static Verdict decode(StoredVerdict stored) {
@@ -55,7 +51,7 @@ record Verdict(
         stored.getExtraQueues(),
         false,
         stored.hasTrash() ? stored.getTrash() : null,
-        stored.hasAdministrators() ? stored.getAdministrators() : null);
+        stored.getUserRevisionsMap());
   }
 
   /** A reason that only another release knows is a refusal all the same. */

@@ -74,6 +74,7 @@ class AdministratorsTest {
       LocalCatalog replica = newCatalog(Release.LEVEL_5);
       List<UserChange> changes = new ArrayList<>();
       List<CatalogProposal> proposals = new ArrayList<>();
+      List<Long> versions = new ArrayList<>();
       for (int step = 0; step < 60; step++) {
         if (changes.isEmpty() || random.nextBoolean()) {
           String name = NAMES.get(random.nextInt(NAMES.size()));
@@ -83,22 +84,33 @@ class AdministratorsTest {
                   : put(catalog, name, random.nextInt(4) > 0, random.nextInt(4) > 0);
           changes.add(change);
           proposals.add(catalog.propose(change.with(BY_PASSWORD)));
+          versions.add(catalog.accessVersion());
           continue;
         }
         int next = random.nextInt(changes.size());
         UserChange change = changes.remove(next);
         CatalogProposal proposal = proposals.remove(next);
+        boolean isCurrent = versions.remove(next) == catalog.accessVersion();
         boolean isLast = findAdministrators(catalog).equals(Set.of(change.name()));
         boolean isAccepted = isAccepted(catalog, proposal);
         assertThat(isAccepted(replica, proposal)).as("seed %d", seed).isEqualTo(isAccepted);
         assertThat(findAdministrators(catalog)).as("seed %d", seed).isNotEmpty();
-        if (change instanceof DeleteUser) {
+        if (change instanceof DeleteUser && (isCurrent || isLast)) {
           assertThat(isAccepted).as("seed %d", seed).isEqualTo(!isLast);
           kept += isLast ? 1 : 0;
         }
       }
     }
     assertThat(kept).isPositive();
+  }
+
+  @Test
+  void aChangeOfTheOnlyAdministratorDoesNotHinderTheDeletionOfAnotherUser() {
+    LocalCatalog catalog = newCatalog(Release.LEVEL_5);
+    assertThat(isAccepted(catalog, catalog.propose(put(catalog, "bob", false, true)))).isTrue();
+    CatalogProposal deletion = catalog.propose(new DeleteUser("bob", BY_PASSWORD));
+    assertThat(isAccepted(catalog, catalog.propose(put(catalog, "ann", true, false)))).isTrue();
+    assertThat(isAccepted(catalog, deletion)).isTrue();
   }
 
   @Test
