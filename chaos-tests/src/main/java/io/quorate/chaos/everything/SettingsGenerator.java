@@ -153,6 +153,8 @@ final class SettingsGenerator {
               1,
               "ha-sync-mode",
               "automatic",
+              "consumer-disconnected-timeout",
+              60_000,
               "target-group-size",
               3);
       default -> Map.of();

@@ -174,8 +174,9 @@ class GeneratorIT {
           product.loadClass("io.quorate.raftqueue.api.catalog.PolicyDefinition").getFields()) {
         if (field.get(null) instanceof String key) {
           keys.add(key);
-        } else if (field.get(null) instanceof Collection<?> some) {
-          keys.addAll(some);
+        } else if (field.get(null) instanceof Collection<?> some
+            && !field.getName().equals("TARGETS")) {
+          keys.addAll(some); // The targets are the values of apply-to, and no keys.
         }
       }
     }
