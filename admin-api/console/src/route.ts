@@ -1,5 +1,5 @@
 import { useLayoutEffect, useState } from 'preact/hooks'
-import { path, query } from './api'
+import { path, query } from './data/api'
 
 /** The address after '#': the names in its path, and the parameters of the screen. */
 export interface Route {

@@ -1,8 +1,8 @@
 import { useState } from 'preact/hooks'
-import { call, download, query } from './api'
-import { count, plural } from './format'
+import { call, download, query } from '../data/api'
+import { count, plural } from '../format'
 import { type Impact, Removals, isHarmful, makeChange } from './impact'
-import { Dialog, Form, Problem, Section, Table } from './parts'
+import { Dialog, Form, Problem, Section, Table } from '../ui'
 
 interface Report {
   counts: Record<string, { created: number; changed: number; unchanged: number; differing: number }>

@@ -1,8 +1,8 @@
 import { useState } from 'preact/hooks'
-import { call, forEach, useFigures } from './api'
-import { bytes, count, moment, plural, settingLines } from './format'
-import { Choice, Dialog, Form, Problem, Question, Table, Text } from './parts'
-import { link } from './route'
+import { call, forEach, useFigures } from '../data/api'
+import { bytes, count, moment, plural, settingLines } from '../format'
+import { Choice, Dialog, Form, Problem, Question, Table, Text } from '../ui'
+import { link } from '../route'
 
 export interface Entry {
   id: string

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
-import { type Page, call, get, path, query, useFigures } from './api'
-import { bytes, count, ifKnown, plural } from './format'
-import { Choice, Dialog, Form, Problem, Question, Section, Table, Text } from './parts'
+import { type Page, call, get, path, query, useFigures } from '../data/api'
+import { bytes, count, ifKnown, plural } from '../format'
+import { Choice, Dialog, Form, Problem, Question, Section, Table, Text } from '../ui'
 import { offerUndo } from './undo'
 
 interface User {

@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'preact/hooks'
-import { type Me, call, hasTag, path, query, useFigures } from './api'
-import { parseSettings, plural, settingLines, settingText } from './format'
+import { type Me, call, hasTag, path, query, useFigures } from '../data/api'
+import { parseSettings, plural, settingLines, settingText } from '../format'
 import { type Impact, Removals, isHarmful, makeChange, policyAddress } from './impact'
-import { Choice, Dialog, Form, Lines, Problem, Table, Text } from './parts'
+import { Choice, Dialog, Form, Lines, Problem, Table, Text } from '../ui'
 
 interface Policy {
   vhost: string

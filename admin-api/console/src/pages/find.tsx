@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'preact/hooks'
-import { get, query } from './api'
-import { moment } from './format'
-import { Choice, Form, Problem, Section, Table, Text } from './parts'
-import { link, setParameter, useRoute } from './route'
+import { get, query } from '../data/api'
+import { moment } from '../format'
+import { Choice, Form, Problem, Section, Table, Text } from '../ui'
+import { link, setParameter, useRoute } from '../route'
 
 interface Step {
   time_ms: number

@@ -1,10 +1,10 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { TYPING_MS, call, get, path, query, repeat, save } from './api'
-import { bytes, count, duration, moment, plural, settingText } from './format'
-import { Choice, Form, Lines, Problem, Text } from './parts'
+import { TYPING_MS, call, get, path, query, repeat, save } from '../data/api'
+import { bytes, count, duration, moment, plural, settingText } from '../format'
+import { Choice, Form, Lines, Problem, Text } from '../ui'
 import { type Chosen, MAX_CHOSEN, Selection } from './repair'
-import { link } from './route'
+import { link } from '../route'
 
 export interface Message {
   position: number

@@ -1,8 +1,8 @@
-import { path, useFigures } from './api'
+import { path, useFigures } from '../data/api'
 import { findLink } from './find'
-import { count, moment, rate } from './format'
-import { type Column, Problem, Section, Table } from './parts'
-import { link } from './route'
+import { count, moment, rate } from '../format'
+import { type Column, Problem, Section, Table } from '../ui'
+import { link } from '../route'
 
 interface Client {
   text: string

@@ -1,10 +1,10 @@
 import { useEffect, useState } from 'preact/hooks'
-import { type ClusterHealth, type Me, call, hasTag, useFigures } from './api'
+import { type ClusterHealth, type Me, call, hasTag, useFigures } from '../data/api'
 import { Concerns, HealthLine, Notices, clusterConcerns } from './concerns'
 import { Definitions } from './definitions'
-import { bytes, count, duration, plural } from './format'
-import { Dialog, Form, Problem, Scrolling, Section, Table } from './parts'
-import { link } from './route'
+import { bytes, count, duration, plural } from '../format'
+import { Dialog, Form, Problem, Scrolling, Section, Table } from '../ui'
+import { link } from '../route'
 
 interface Node {
   name: string

@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks'
-import { type Page, type Severity, path, query, useFigures } from './api'
+import { type Page, type Severity, path, query, useFigures } from '../data/api'
 import { type Arrow, type Box, Drawing } from './drawing'
-import { count, plural, rate } from './format'
-import { Choice, Problem, Scrolling, Text } from './parts'
-import { exchangeLink, link, mapLink, useRoute } from './route'
+import { count, plural, rate } from '../format'
+import { Choice, Problem, Scrolling, Text } from '../ui'
+import { exchangeLink, link, mapLink, useRoute } from '../route'
 
 interface Place {
   id: string

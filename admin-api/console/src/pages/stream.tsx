@@ -1,6 +1,6 @@
-import { type Queue, path, useFigures } from './api'
-import { bytes, count, moment, rate, ifKnown } from './format'
-import { Figure, Problem, Section, Table } from './parts'
+import { type Queue, path, useFigures } from '../data/api'
+import { bytes, count, moment, rate, ifKnown } from '../format'
+import { Figure, Problem, Section, Table } from '../ui'
 
 interface NamedConsumer {
   name: string

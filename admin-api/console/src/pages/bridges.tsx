@@ -1,10 +1,10 @@
 import { useState } from 'preact/hooks'
-import { type Me, type Queue, call, hasTag, path, useFigures } from './api'
-import { ifKnown, parseSettings, plural } from './format'
+import { type Me, type Queue, call, hasTag, path, useFigures } from '../data/api'
+import { ifKnown, parseSettings, plural } from '../format'
 import { Migration } from './migration'
-import { Choice, Dialog, Form, Lines, Problem, Question, Section, Table, Text } from './parts'
+import { Choice, Dialog, Form, Lines, Problem, Question, Section, Table, Text } from '../ui'
 import { nameOf } from './queues'
-import { link } from './route'
+import { link } from '../route'
 
 interface Shovel {
   vhost: string

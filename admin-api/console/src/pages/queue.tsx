@@ -1,13 +1,13 @@
 import { useState } from 'preact/hooks'
-import { type Me, type Queue as QueueFigures, call, hasTag, path, query, useFigures } from './api'
+import { type Me, type Queue as QueueFigures, call, hasTag, path, query, useFigures } from '../data/api'
 import { Move } from './bridges'
 import { QueueFlows } from './flows'
-import { bytes, count, duration, rate, settingText, ifKnown } from './format'
+import { bytes, count, duration, rate, settingText, ifKnown } from '../format'
 import { Messages, Publish } from './messages'
-import { Chart, Choice, Figure, Form, Problem, Question, Section, Table, Text, rateRows, rows, trend, useRange } from './parts'
+import { Chart, Choice, Figure, Form, Problem, Question, Section, Table, Text, rateRows, rows, trend, useRange } from '../ui'
 import { Removal } from './queues'
 import { TimeInQueue } from './repair'
-import { link, mapLink } from './route'
+import { link, mapLink } from '../route'
 import { NamedConsumers, StreamFigures, lag } from './stream'
 
 interface Consumer {

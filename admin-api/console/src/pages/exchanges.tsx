@@ -1,8 +1,8 @@
 import { useState } from 'preact/hooks'
-import type { Rate } from './api'
-import { plural, rate } from './format'
-import { type Column, PagedTable } from './parts'
-import { exchangeLink, link, setParameter, useRoute } from './route'
+import type { Rate } from '../data/api'
+import { plural, rate } from '../format'
+import { type Column, PagedTable } from '../ui'
+import { exchangeLink, link, setParameter, useRoute } from '../route'
 
 interface Exchange {
   name: string

@@ -1,5 +1,5 @@
-import { ApiError, call, forEach, path } from './api'
-import { count } from './format'
+import { ApiError, call, forEach, path } from '../data/api'
+import { count } from '../format'
 import { type Entry, TRASH, restore } from './trash'
 import { offerReversal } from './undo'
 

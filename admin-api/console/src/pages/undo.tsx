@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'preact/hooks'
-import { useFigures } from './api'
-import { count, plural } from './format'
-import { Form, Problem } from './parts'
-import { link } from './route'
+import { useFigures } from '../data/api'
+import { count, plural } from '../format'
+import { Form, Problem } from '../ui'
+import { link } from '../route'
 import { type Entry, TRASH, restoreAll } from './trash'
 
 /** The answer to a purge or a deletion: its entry in the trash, or why it has none. */

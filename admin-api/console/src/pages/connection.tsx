@@ -1,10 +1,10 @@
 import { Fragment } from 'preact'
-import { type Rate, path, query, useFigures } from './api'
+import { type Rate, path, query, useFigures } from '../data/api'
 import { type Connection as Details, client } from './connections'
 import { ConnectionFlows } from './flows'
-import { bytes, count, moment, rate, settingText } from './format'
-import { Problem, Section, Table } from './parts'
-import { link } from './route'
+import { bytes, count, moment, rate, settingText } from '../format'
+import { Problem, Section, Table } from '../ui'
+import { link } from '../route'
 
 interface Channel {
   number: number

@@ -1,8 +1,8 @@
 import { useState } from 'preact/hooks'
-import { type Me, call, forEach, hasTag, path } from './api'
-import { bytes, count, duration, plural } from './format'
-import { type Column, Dialog, Form, PagedTable, Text } from './parts'
-import { link, setParameter, useRoute } from './route'
+import { type Me, call, forEach, hasTag, path } from '../data/api'
+import { bytes, count, duration, plural } from '../format'
+import { type Column, Dialog, Form, PagedTable, Text } from '../ui'
+import { link, setParameter, useRoute } from '../route'
 
 export interface Connection {
   name: string

@@ -1,8 +1,8 @@
-import { count, ifKnown, moment } from './format'
-import { useFigures } from './api'
-import { Figure, Problem, Section, Table } from './parts'
+import { count, ifKnown, moment } from '../format'
+import { useFigures } from '../data/api'
+import { Figure, Problem, Section, Table } from '../ui'
 import { nameOf } from './queues'
-import { link } from './route'
+import { link } from '../route'
 
 interface Side {
   messages?: number

@@ -1,9 +1,9 @@
-import { type ClusterHealth, type Me, type Overview as Totals, type Page, type Queue, hasTag, query, useFigures } from './api'
+import { type ClusterHealth, type Me, type Overview as Totals, type Page, type Queue, hasTag, query, useFigures } from '../data/api'
 import { Concerns, HealthLine, Notices, clusterConcerns, worstFirst } from './concerns'
-import { count, ifKnown, rate } from './format'
-import { Chart, Figure, Problem, Section, rateRows, rows, useRange } from './parts'
+import { count, ifKnown, rate } from '../format'
+import { Chart, Figure, Problem, Section, rateRows, rows, useRange } from '../ui'
 import { FindQueue, nameOf } from './queues'
-import { link } from './route'
+import { link } from '../route'
 
 /** Of many queues, the nodes look at the busiest and the longest ones. */
 const WITH_PROBLEM = 'queues' + query({ busiest: true, filter: 'problem:yes', page: 1, page_size: 50, sort: 'messages', sort_reverse: true, columns: 'name,vhost,problem,problem_severity' })

@@ -1,11 +1,11 @@
 import { useState } from 'preact/hooks'
-import { call, path, query, useFigures } from './api'
+import { call, path, query, useFigures } from '../data/api'
 import { ExchangeFlows } from './flows'
-import { parseSettings, plural } from './format'
+import { parseSettings, plural } from '../format'
 import { Publish } from './messages'
-import { Choice, Dialog, Form, Lines, Problem, Question, Section, Table, Text } from './parts'
+import { Choice, Dialog, Form, Lines, Problem, Question, Section, Table, Text } from '../ui'
 import type { Binding } from './queue'
-import { link, mapLink, setParameter, useRoute } from './route'
+import { link, mapLink, setParameter, useRoute } from '../route'
 import { type Removed, offerUndo } from './undo'
 
 interface Exchange {

@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks'
-import { type Queue, call, path } from './api'
-import { count, duration, plural } from './format'
-import { Dialog, Form, Problem, Section, Table, Text } from './parts'
+import { type Queue, call, path } from '../data/api'
+import { count, duration, plural } from '../format'
+import { Dialog, Form, Problem, Section, Table, Text } from '../ui'
 import { type Removed, offerUndo } from './undo'
 
 /** Positions, or all messages of a queue. */

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
-import { type ClusterHealth, SEVERITIES, type Severity } from './api'
-import { plural } from './format'
-import { link } from './route'
+import { type ClusterHealth, SEVERITIES, type Severity } from '../data/api'
+import { plural } from '../format'
+import { link } from '../route'
 
 /** Something that a person should look at. The nodes decide how severe it is. */
 export interface Concern {

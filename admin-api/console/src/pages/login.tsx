@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
-import { type ApiError, type Me, call, get, useFigures } from './api'
-import { Form, Text } from './parts'
+import { type ApiError, type Me, call, get, useFigures } from '../data/api'
+import { Form, Text } from '../ui'
 
 const SIGN_ON = 'quorate/v1/sign-on'
 

@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'preact/hooks'
-import { type Page, type Queue, call, forEach, get, path, query, useFigures } from './api'
-import { count, duration, parseSettings, plural, rate, ifKnown } from './format'
-import { Choice, type Column, Dialog, Form, Lines, PagedTable, Problem, Spark, Text, rows, trend } from './parts'
-import { link, setParameter, useRoute } from './route'
+import { type Page, type Queue, call, forEach, get, path, query, useFigures } from '../data/api'
+import { count, duration, parseSettings, plural, rate, ifKnown } from '../format'
+import { Choice, type Column, Dialog, Form, Lines, PagedTable, Problem, Spark, Text, rows, trend } from '../ui'
+import { link, setParameter, useRoute } from '../route'
 import { type Removed, offerUndo } from './undo'
 
 const SHOWN = 'name,vhost,type,policy,operator_policy,problem,consumers,messages,messages_details,messages_ready,messages_ready_details,messages_unacknowledged,message_stats,state,oldest_message_seconds'

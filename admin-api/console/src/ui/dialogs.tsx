@@ -1,0 +1,42 @@
+import type { ComponentChildren } from 'preact'
+import { useId, useLayoutEffect, useRef } from 'preact/hooks'
+import { Form } from './forms'
+
+/** A window above the page. The browser keeps the focus in it, closes it with Escape, and gives the focus back. */
+export function Dialog({ title, onClose, children }: { title: string; onClose: () => void; children: ComponentChildren }) {
+  const dialog = useRef<HTMLDialogElement>(null)
+  const id = useId()
+  // before the browser takes the next key, which may be Escape
+  useLayoutEffect(() => {
+    const element = dialog.current!
+    element.showModal()
+    return () => element.close()
+  }, [])
+  return (
+    <dialog ref={dialog} aria-labelledby={id} onClose={(event) => event.currentTarget.isConnected && onClose()}>
+      <h2 id={id}>{title}</h2>
+      {children}
+      <button type="button" class="close" aria-label="Close the window" onClick={() => onClose()}>✕</button>
+    </dialog>
+  )
+}
+
+/** A question before something is lost. */
+export function Question({ title, submit, action, onClose, children }: {
+  title: string
+  submit: string
+  action: () => Promise<unknown>
+  onClose: () => void
+  children: ComponentChildren
+}) {
+  const run = async () => {
+    await action()
+    onClose()
+  }
+  return (
+    <Dialog title={title} onClose={onClose}>
+      <p>{children}</p>
+      <Form action={run} submit={submit} danger onCancel={onClose} />
+    </Dialog>
+  )
+}

@@ -1,0 +1,97 @@
+import type { ComponentChildren } from 'preact'
+import { useEffect, useId, useRef, useState } from 'preact/hooks'
+import { Problem } from './layout'
+
+function Field({ label, hint, children }: { label: string; hint?: ComponentChildren; children: (id: string) => ComponentChildren }) {
+  const id = useId()
+  return (
+    <div class="field">
+      <label for={id}>{label}</label>
+      {children(id)}
+      {hint && <small>{hint}</small>}
+    </div>
+  )
+}
+
+interface Input {
+  label: string
+  value: string
+  onValue: (value: string) => void
+  hint?: ComponentChildren
+  type?: 'text' | 'password' | 'number'
+  placeholder?: string
+  autocomplete?: string
+  pattern?: string
+  title?: string
+  required?: boolean
+  autofocus?: boolean
+}
+
+export const Text = ({ label, value, onValue, hint, type = 'text', ...rest }: Input) => (
+  <Field label={label} hint={hint}>
+    {(id) => <input id={id} type={type as 'text'} value={value} onInput={(e) => onValue(e.currentTarget.value)} autocomplete="off" spellcheck={false} {...rest} />}
+  </Field>
+)
+
+export const Lines = ({ label, value, onValue, rows, hint, required }: { label: string; value: string; onValue: (value: string) => void; rows: number; hint?: ComponentChildren; required?: boolean }) => (
+  <Field label={label} hint={hint}>
+    {(id) => <textarea id={id} rows={rows} value={value} onInput={(e) => onValue(e.currentTarget.value)} spellcheck={false} required={required} />}
+  </Field>
+)
+
+export function Choice({ label, value, onValue, options }: { label: string; value: string; onValue: (value: string) => void; options: (string | [string, string])[] }) {
+  return (
+    <Field label={label}>
+      {(id) => (
+        <select id={id} value={value} onChange={(e) => onValue(e.currentTarget.value)}>
+          {options.map((option) => {
+            const [key, text] = typeof option === 'string' ? [option, option] : option
+            return <option key={key} value={key}>{text}</option>
+          })}
+        </select>
+      )}
+    </Field>
+  )
+}
+
+/** A form that says what went wrong, or what is done, and cannot be sent twice at a time. */
+export function Form({ action, submit, danger, children, onCancel }: {
+  action: () => Promise<string | void>
+  submit: ComponentChildren
+  danger?: boolean
+  children?: ComponentChildren
+  onCancel?: () => void
+}) {
+  const [state, setState] = useState<{ isBusy?: boolean; done?: string; error?: Error }>({})
+  const cancel = useRef<HTMLButtonElement>(null)
+  // Enter alone must not lose anything: the attribute is for a new window, the effect for one that is open
+  const isQuestion = danger === true && !children
+  useEffect(() => {
+    if (isQuestion) {
+      cancel.current?.focus()
+    }
+  }, [])
+  const send = async (event: Event) => {
+    event.preventDefault()
+    if (state.isBusy) {
+      return
+    }
+    setState({ isBusy: true })
+    try {
+      setState({ done: (await action()) || '' })
+    } catch (error) {
+      setState({ error: error as Error })
+    }
+  }
+  return (
+    <form onSubmit={send}>
+      {children}
+      <Problem error={state.error} />
+      <div class="actions">
+        <button type="submit" class={danger ? 'danger' : 'main'} aria-disabled={state.isBusy}>{submit}</button>
+        {onCancel && <button ref={cancel} type="button" autofocus={isQuestion} onClick={() => onCancel()}>Cancel</button>}
+        <output>{state.isBusy ? 'In progress …' : state.done}</output>
+      </div>
+    </form>
+  )
+}

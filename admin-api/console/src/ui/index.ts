@@ -1,0 +1,6 @@
+export * from './charts'
+export * from './dialogs'
+export * from './forms'
+export * from './layout'
+export * from './paged-table'
+export * from './table'
