@@ -1,9 +1,9 @@
 // The most frequent tasks of a person who looks after queues, counted in steps: clicks, filled fields, keys and page loads. A person begins at the
-// overview, logged in, with more queues than one page shows. browser.js counts the steps of this console. Those of RabbitMQ's management UI:
+// overview, logged in, with more queues than one page shows. tasks.spec.js counts the steps of this console. Those of RabbitMQ's management UI:
 // node test/tasks.js http://127.0.0.1:15672, while a program has two connections with the name "billing" open.
-import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { chromium } from 'playwright-core'
+import { chromium } from '@playwright/test'
+import { CHROMIUM } from './chromium.js'
 
 /** Does what a person does, and counts it. */
 class Person {
@@ -28,12 +28,6 @@ class Person {
     await this.page.keyboard.press(key)
   }
 }
-
-export const launch = () =>
-  chromium.launch({
-    executablePath: process.env.PATH.split(':').map((directory) => `${directory}/chromium`).find(existsSync),
-    args: ['--disable-gpu', '--disable-quic', '--disable-background-networking', '--disable-component-update', '--disable-sync'],
-  })
 
 // ---- this console
 
@@ -277,7 +271,7 @@ async function count(page, tasks, headers, home, others) {
 export const countHere = (page, address) => count(page, HERE, { 'X-Quorate-Console': '1' }, address + '/#/overview', 0)
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const browser = await launch()
+  const browser = await chromium.launch(CHROMIUM)
   const page = await browser.newPage()
   page.setDefaultTimeout(20_000)
   await page.goto(process.argv[2])

@@ -1,33 +1,32 @@
 package io.quorate.chaos.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.rabbitmq.client.Channel;
-import com.rabbitmq.client.Connection;
-import com.rabbitmq.client.ConnectionFactory;
 import io.quorate.chaos.cluster.Cluster;
-import io.quorate.chaos.cluster.ClusterExtension.OnSharedCluster;
+import io.quorate.chaos.cluster.ClusterExtension;
 import io.quorate.chaos.cluster.ClusterOptions;
 import io.quorate.chaos.cluster.Command;
 import io.quorate.chaos.cluster.Machine;
 import io.quorate.chaos.cluster.Repository;
 import io.quorate.chaos.cluster.Requirements;
-import io.quorate.chaos.load.Amqp;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The web console in a browser: {@code admin-api/console/test/browser.js}. It keeps a picture of
- * each screen in {@code target/console/screenshots}.
+ * The web console in a browser. Each file {@code admin-api/console/test/*.spec.js} gets three nodes
+ * of its own, and keeps pictures of its pages in {@code target/console/screenshots}. The properties
+ * {@code console.files} and {@code console.tests} choose files and tests by regular expressions.
  */
 @Tag("console")
-@OnSharedCluster
 class ConsoleIT {
 
   private static final Path SOURCES = Repository.root().resolve("admin-api/console");
@@ -38,94 +37,63 @@ class ConsoleIT {
   void theBuiltFilesAreThoseOfTheSources() throws Exception {
     NpmClient console = NpmClient.install(SOURCES);
 
+    console
+        .program(
+            "node_modules/openapi-typescript/bin/cli.js",
+            Repository.root().resolve("docs/openapi.json").toString(),
+            "--output",
+            "src/data/schema.d.ts")
+        .runSuccessfully();
     console.program("node_modules/typescript/bin/tsc").runSuccessfully();
     console
         .program("node_modules/vite/bin/vite.js", "build", "--outDir", "built")
         .runSuccessfully();
 
     Path target = console.directory().resolve("built");
-    for (String file : List.of("index.html", "console.js", "console.css", "icon.svg")) {
+    assertThat(names(target)).isEqualTo(names(BUILT));
+    for (String file : names(target)) {
       assertThat(target.resolve(file))
           .as("run npm ci && npm run build in " + SOURCES)
           .hasSameBinaryContentAs(BUILT.resolve(file));
     }
   }
 
-  /** Also counts the steps of frequent tasks, which are compared with RabbitMQ's in a table. */
-  @Test
-  void everyScreenWorksInABrowser(Cluster cluster) throws Exception {
+  @ParameterizedTest
+  @MethodSource("files")
+  void worksInABrowser(String file) throws Exception {
     Requirements.check(Machine.obstacle("chromium"));
-    ConnectionFactory client = Amqp.factory(cluster, 1);
-    Connection first = client.newConnection("billing");
-    Connection second = client.newConnection("billing");
-    Command.Result result;
-    try {
-      Channel channel = first.createChannel();
-      channel.queueDeclare("reminders", false, false, true, null);
-      channel.basicConsume("reminders", false, (tag, message) -> {}, tag -> {});
-      channel.basicPublish("", "reminders", null, "remind me".getBytes(UTF_8));
-      readTwoOfFive(first.createChannel());
-      result =
-          NpmClient.install(SOURCES)
-              .program("test/browser.js", cluster.apiUri(2))
-              .withTimeout(Duration.ofMinutes(5))
-              .runSuccessfully();
-      assertThat(first.isOpen() || second.isOpen()).as("a task closes them").isFalse();
-    } finally {
-      first.abort();
-      second.abort();
-    }
-
-    assertThat(result.out().trim()).endsWith("ok");
-    String documented = Files.readString(Repository.root().resolve("docs/benchmarks.md"));
-    List<String> tasks = result.out().lines().filter(line -> line.startsWith("task: ")).toList();
-    assertThat(tasks).hasSize(10);
-    for (String task : tasks) {
-      String[] parts = task.split(": ");
-      assertThat(documented).contains("| %s | %s | ".formatted(parts[1], parts[2]));
-    }
-  }
-
-  @Test
-  void theScreensWorkWithANodeDownAndManyQueues() throws Exception {
-    Requirements.check(Machine.obstacle("chromium"));
+    NpmClient console = NpmClient.install(SOURCES);
     try (Cluster cluster = Cluster.start(ClusterOptions.named("console"));
-        Connection connection = Amqp.factory(cluster, 1).newConnection("<b>billing")) {
-      Channel channel = connection.createChannel();
-      channel.queueDeclare("<b>work", true, false, false, null);
-      channel.basicConsume("<b>work", true, (tag, message) -> {}, tag -> {});
-      channel.basicPublish("", "<b>work", null, new byte[1]);
-      channel.queueDeclare("<i>forgotten", true, false, false, null);
-      channel.basicPublish("", "<i>forgotten", null, new byte[1]);
-      cluster.kill(3);
+        ClusterRemote remote = new ClusterRemote(cluster)) {
+      Command.Result result =
+          console
+              .program(
+                  "node_modules/@playwright/test/cli.js",
+                  "test",
+                  "test/" + file,
+                  "--output=failures/" + file,
+                  "--grep=" + System.getProperty("console.tests", "."))
+              .withEnvironment(
+                  Map.of("CLUSTER_REMOTE", remote.uri(), "REPOSITORY", "" + Repository.root()))
+              .withTimeout(Duration.ofMinutes(10))
+              .run();
 
-      assertThat(
-              NpmClient.install(SOURCES)
-                  .program("test/outage.js", cluster.apiUri(2))
-                  .withTimeout(Duration.ofMinutes(5))
-                  .runSuccessfully()
-                  .out()
-                  .trim())
-          .endsWith("ok");
+      System.out.println(result.output());
+      assertThat(result.exitCode())
+          .as(() -> result.output() + "\nlogs: " + cluster.keepLogs("ConsoleIT-" + file))
+          .isZero();
+      ClusterExtension.assertClean(cluster, "ConsoleIT-" + file);
     }
   }
 
-  /** A named consumer of a stream that stops at its third message. */
-  private static void readTwoOfFive(Channel channel) throws Exception {
-    channel.queueDeclare("invoices", true, false, false, Map.of("x-queue-type", "stream"));
-    channel.basicQos(1);
-    channel.basicConsume(
-        "invoices",
-        false,
-        Map.of("x-stream-consumer", "ledger", "x-stream-offset", "first"),
-        (tag, message) -> {
-          if (message.getEnvelope().getDeliveryTag() <= 2) {
-            channel.basicAck(message.getEnvelope().getDeliveryTag(), false);
-          }
-        },
-        tag -> {});
-    for (int i = 0; i < 5; i++) {
-      channel.basicPublish("", "invoices", null, new byte[1]);
+  static Stream<String> files() throws IOException {
+    String chosen = "(" + System.getProperty("console.files", ".*") + ")\\.spec\\.js";
+    return names(SOURCES.resolve("test")).stream().filter(name -> name.matches(chosen));
+  }
+
+  private static List<String> names(Path directory) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.map(file -> file.getFileName().toString()).sorted().toList();
     }
   }
 }
