@@ -28,11 +28,13 @@ def long(data):
 
 
 def table(entries):
-    """A field table of strings and integers."""
+    """A field table of strings, integers and booleans."""
     return long(b"".join(short(key) + _field(value) for key, value in entries.items()))
 
 
 def _field(value):
+    if isinstance(value, bool):
+        return b"t" + bytes([value])
     return b"l" + struct.pack(">q", value) if isinstance(value, int) else b"S" + long(value.encode())
 
 
@@ -69,9 +71,9 @@ class Connection:
         finally:
             self.socket.close()
 
-    def declare_queue(self, name, arguments):
+    def declare_queue(self, name, arguments, is_auto_delete=False):
         """Declares a durable queue that is not exclusive."""
-        self.call((50, 10), struct.pack(">H", 0) + short(name) + b"\x02" + table(arguments), QUEUE_DECLARE_OK)
+        self.call((50, 10), struct.pack(">H", 0) + short(name) + (b"\x0a" if is_auto_delete else b"\x02") + table(arguments), QUEUE_DECLARE_OK)
 
     def message_count(self, name):
         """The number of ready messages in an existing queue."""

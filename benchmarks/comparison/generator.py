@@ -6,6 +6,7 @@ import shutil
 import signal
 import subprocess
 from collections.abc import Sequence
+from contextlib import AbstractContextManager
 from pathlib import Path
 
 from .perftest import BENCHMARKS
@@ -26,27 +27,46 @@ def build(directory: Path) -> Path:
     return program
 
 
+class Load(AbstractContextManager):
+    """A running generator. It has begun its window, or has failed, when the constructor returns."""
+
+    def __init__(self, program: Path, arguments: Sequence[object], broker_pids: Sequence[int]) -> None:
+        self._sample = cpu_sampler(broker_pids)
+        self._samples: list[CpuSample] = []
+        self._told = ""
+        self.process = spawn([program, *arguments], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, text=True, errors="replace")
+        self._read_up_to("begin\n")
+
+    def __exit__(self, *_: object) -> None:
+        stop(self.process, 5)
+        self.process.stdout.close()
+
+    def _read_up_to(self, last: str | None) -> None:
+        for line in self.process.stdout:
+            if line in ("begin\n", "end\n"):
+                self._samples.append(self._sample())
+            else:
+                self._told += line
+            if line == last:
+                return
+
+    def end_window(self) -> None:
+        self.process.send_signal(signal.SIGINT)
+
+    def result(self) -> tuple[dict[str, float], CpuSample, CpuSample]:
+        """Waits for the end. Returns what the generator has counted, and the CPU time at the start and at the end of its window."""
+        self._read_up_to(None)
+        status = self.process.wait()
+        if status == -signal.SIGALRM:
+            raise Failure("load: the broker stopped answering")
+        if status != 0:
+            raise Failure(self._told.strip() or f"load: ended with status {status}")
+        return json.loads(self._told), self._samples[0], self._samples[1]
+
+
 def run(program: Path, arguments: Sequence[object], broker_pids: Sequence[int]) -> tuple[dict[str, float], CpuSample, CpuSample]:
-    """Returns what the generator has counted, and the CPU time at the start and at the end of its window."""
-    sample = cpu_sampler(broker_pids)
-    process = spawn([program, *arguments], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, text=True, errors="replace")
-    samples: list[CpuSample] = []
-    told = ""
-    try:
-        with process.stdout as lines:
-            for line in lines:
-                if line in ("begin\n", "end\n"):
-                    samples.append(sample())
-                else:
-                    told += line
-        status = process.wait()
-    finally:
-        stop(process, 5)
-    if status == -signal.SIGALRM:
-        raise Failure("load: the broker stopped answering")
-    if status != 0:
-        raise Failure(told.strip() or f"load: ended with status {status}")
-    return json.loads(told), samples[0], samples[1]
+    with Load(program, arguments, broker_pids) as load:
+        return load.result()
 
 
 def summarize(counts: dict[str, float], start: CpuSample, end: CpuSample, has_consumer: bool) -> dict[str, float]:

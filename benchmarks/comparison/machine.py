@@ -3,6 +3,7 @@ import os
 import platform
 import subprocess
 import time
+from contextlib import suppress
 from pathlib import Path
 
 from .processes import Failure, machine_busy_s
@@ -65,6 +66,17 @@ def fsync_us(directory):
             times.append(time.monotonic() - began)
     path.unlink()
     return round(sorted(times)[50] * 1e6)
+
+
+def evict(directory):
+    """Removes the files below a directory from the page cache, and no others. Only pages that are written to the disk can leave it."""
+    for path in [Path(below, name) for below, _, names in os.walk(directory) for name in names]:
+        # A running node can delete a file at any moment.
+        with suppress(FileNotFoundError):
+            if path.is_file():
+                with open(path, "rb") as file:
+                    os.fdatasync(file.fileno())
+                    os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 def add_options(parser):

@@ -122,6 +122,13 @@ def peak_rss_bytes(pid):
         return 0
 
 
+def read_bytes(pid):
+    """The bytes that a process has read, cached or not, and those that the kernel has fetched from a disk for it."""
+    with open(f"/proc/{pid}/io", encoding="ascii") as io:
+        counts = dict(line.split(": ") for line in io)
+    return int(counts["rchar"]), int(counts["read_bytes"])
+
+
 def rss_within(pid, start, end):
     """Resident bytes of the mappings in [start, end)."""
     total, counted = 0, False

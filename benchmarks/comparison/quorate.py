@@ -2,6 +2,7 @@
 import base64
 import hashlib
 import http.client
+import json
 import os
 import re
 import subprocess
@@ -14,6 +15,21 @@ from .processes import Failure, is_alive, rss_within
 
 ROOT = Path(__file__).resolve().parents[2]
 LAUNCHER = ROOT / "deploy" / "local" / "cluster"
+
+
+class Api(http.client.HTTPConnection):
+    """A connection to the HTTP API of a node. A request with a body is a POST."""
+
+    def call(self, path, body=None):
+        headers = {"Authorization": f"Basic {base64.b64encode(b'guest:guest').decode()}", "Content-Type": "application/json"}
+        self.request("POST" if body else "GET", f"/api/{path}", body and json.dumps(body), headers)
+        return self.getresponse()
+
+    def ask(self, path, body=None):
+        answer = self.call(path, body)
+        if answer.status != 200:
+            raise Failure(f"/api/{path}: expected the status 200, got {answer.status} {answer.read()[:400]!r}")
+        return json.load(answer)
 
 
 class Quorate(Broker):
@@ -136,10 +152,12 @@ class Quorate(Broker):
 
     def leader_of_new(self, queue):
         """Asks over HTTP, because the command line would start a JVM just before a measurement."""
-        with closing(http.client.HTTPConnection("127.0.0.1", 15672 + self.port_offset, timeout=30)) as connection:
-            connection.request("GET", f"/api/queues/%2F/{queue}", headers={"Authorization": f"Basic {base64.b64encode(b'guest:guest').decode()}"})
-            found = re.search(rb'"leader": ?"quorate-(\d+)@', connection.getresponse().read())
+        with self.api(1) as api:
+            found = re.search(rb'"leader": ?"quorate-(\d+)@', api.call(f"queues/%2F/{queue}").read())
         return int(found[1]) if found else self.leader_of(queue)
+
+    def api(self, node):
+        return closing(Api("127.0.0.1", 15671 + node + self.port_offset, timeout=30))
 
     def version(self):
         if self.distribution:

@@ -1,4 +1,6 @@
 /* AMQP 0-9-1 with one channel for each connection, persistent messages and confirms. */
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "protocol.h"
@@ -6,7 +8,8 @@
 enum { FRAME_METHOD = 1, FRAME_HEADER = 2, FRAME_BODY = 3, FRAME_END = 0xCE };
 enum { FRAME_HEAD_BYTES = 7, FRAME_OVERHEAD = 8, FRAME_MAX = 131072 };
 enum { CONTROL = 0, CHANNEL = 1 };
-enum { CLASS_BASIC = 60, DURABLE = 2, HAS_DELIVERY_MODE = 0x1000, PERSISTENT = 2, REPLY_SUCCESS = 200 };
+enum { CLASS_BASIC = 60, DURABLE = 2, PERSISTENT = 2, REPLY_SUCCESS = 200 };
+enum { HAS_HEADERS = 0x2000, HAS_DELIVERY_MODE = 0x1000, HAS_PRIORITY = 0x800, HAS_EXPIRATION = 0x100 };
 
 /* The class and the method, as the four octets that begin a method frame. */
 typedef enum {
@@ -31,6 +34,7 @@ typedef enum {
   BASIC_PUBLISH = 60 << 16 | 40,
   BASIC_DELIVER = 60 << 16 | 60,
   BASIC_ACK = 60 << 16 | 80,
+  BASIC_REJECT = 60 << 16 | 90,
   BASIC_NACK = 60 << 16 | 120,
   CONFIRM_SELECT = 85 << 16 | 10,
   CONFIRM_SELECT_OK = 85 << 16 | 11,
@@ -207,12 +211,41 @@ static void close_client(Client *client) {
   wire_close(wire);
 }
 
+static void put_properties(Client *client, const char *mark_text) {
+  static const int flags[] = {[DELAY] = HAS_HEADERS, [GROUP] = HAS_HEADERS, [PRIORITY] = HAS_PRIORITY, [EXPIRATION] = HAS_EXPIRATION, [KEY] = 0};
+  Wire *wire = &client->wire;
+  put_number(wire, (uint64_t)(HAS_DELIVERY_MODE | flags[client->mark]), 2);
+  if (flags[client->mark] == HAS_HEADERS) {
+    size_t table = begin_sized(wire);
+    if (client->mark == DELAY) {
+      put_string(wire, "x-delay", 1);
+      put_number(wire, 'l', 1);
+      put_number(wire, client->mark_value, 8);
+    } else {
+      put_string(wire, "x-group", 1);
+      put_number(wire, 'S', 1);
+      put_string(wire, mark_text, 4);
+    }
+    end_sized(wire, table);
+  }
+  put_number(wire, PERSISTENT, 1);
+  if (client->mark == PRIORITY) {
+    put_number(wire, client->mark_value, 1);
+  } else if (client->mark == EXPIRATION) {
+    put_string(wire, mark_text, 1);
+  }
+}
+
 static void publish(Client *client, const char *queue, const uint8_t *body, size_t length) {
   Wire *wire = &client->wire;
+  char mark_text[24] = "";
+  if (client->mark != NO_MARK) {
+    snprintf(mark_text, sizeof mark_text, "%" PRIu64, client->mark_value);
+  }
   size_t start = begin_method(wire, CHANNEL, BASIC_PUBLISH);
   put_number(wire, 0, 2); /* reserved */
   put_string(wire, client->target->is_fan_out ? client->target->name : "", 1); /* the exchange */
-  put_string(wire, queue, 1);
+  put_string(wire, client->mark == KEY ? mark_text : queue, 1);
   put_number(wire, 0, 1); /* no flags */
   end_frame(wire, start);
 
@@ -220,8 +253,7 @@ static void publish(Client *client, const char *queue, const uint8_t *body, size
   put_number(wire, CLASS_BASIC, 2);
   put_number(wire, 0, 2); /* the weight */
   put_number(wire, length, 8);
-  put_number(wire, HAS_DELIVERY_MODE, 2);
-  put_number(wire, PERSISTENT, 1);
+  put_properties(client, mark_text);
   end_frame(wire, start);
 
   const size_t largest_part = FRAME_MAX - FRAME_OVERHEAD;
@@ -232,10 +264,11 @@ static void publish(Client *client, const char *queue, const uint8_t *body, size
   }
 }
 
-static void ack(Wire *wire, uint64_t delivery_tag) {
-  size_t start = begin_method(wire, CHANNEL, BASIC_ACK);
-  put_number(wire, delivery_tag, 8);
-  put_number(wire, 0, 1); /* this delivery only */
+void settle_amqp(Client *client, uint64_t tag, Outcome outcome) {
+  Wire *wire = &client->wire;
+  size_t start = begin_method(wire, CHANNEL, outcome == ACK ? BASIC_ACK : BASIC_REJECT);
+  put_number(wire, tag, 8);
+  put_number(wire, outcome == REQUEUE, 1); /* an ack is for this delivery only */
   end_frame(wire, start);
 }
 
@@ -256,11 +289,15 @@ static Event next_event(Client *client) {
       client->amqp.body_left -= frame.rest.left;
       if (client->amqp.is_body_start) {
         client->amqp.published_at = frame.rest.left >= TIME_BYTES ? take_number(&frame.rest, TIME_BYTES) : 0;
+        client->amqp.number = client->target->has_ledger ? take_number(&frame.rest, NUMBER_BYTES) : 0;
         client->amqp.is_body_start = false;
       }
       if (client->amqp.body_left == 0) {
-        ack(&client->wire, client->amqp.delivery_tag);
-        return (Event){.kind = DELIVERY, .count = 1, .published_at = client->amqp.published_at};
+        if (!client->target->has_ledger) {
+          settle_amqp(client, client->amqp.delivery_tag, ACK);
+        }
+        return (Event){
+            .kind = DELIVERY, .count = 1, .published_at = client->amqp.published_at, .number = client->amqp.number, .tag = client->amqp.delivery_tag};
       }
     }
   }

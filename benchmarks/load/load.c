@@ -1,17 +1,19 @@
 /* A load generator that takes little CPU time, so that a small machine measures the broker and not the client. It has one thread, one publisher
  * of persistent messages with confirms for each port, and consumers that ack each message.
  *
- * It prints a line when the measured window begins, a line when it ends, and then the figures as JSON. */
+ * It prints a line when the measured window begins, a line when it ends, and then the figures as JSON. SIGINT ends the window early. */
 #define _GNU_SOURCE
 #include <endian.h>
 #include <inttypes.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "backlog.h"
 #include "protocol.h"
 
 /* The letters that PerfTest also has mean the same. */
@@ -33,9 +35,15 @@ static const char USAGE[] =
     "  -m N        read a stream from its first message, and end after N messages\n"
     "  -s BYTES    size of a body; default 1024\n"
     "  -c N        most unconfirmed messages; default 200\n"
-    "  -q N        prefetch; default 200\n"
+    "  -q N        prefetch, or 0 for none with AMQP; default 200\n"
     "  -r N        messages a second; default: as many as possible\n"
-    "  -n          a new connection for each message: connect, declare, publish, await the confirm, close";
+    "  -n          a new connection for each message: connect, declare, publish, await the confirm, close\n"
+    "  -L FILE     with AMQP: number the messages, and keep their states in this file, which has one byte for each. These options need it:\n"
+    "  -M MARK     give each message a random delay, expiration, priority, group or key. A key is its routing key, and replaces an earlier message\n"
+    "  -N N        so many priorities, groups or keys; or the messages fall due within so many microseconds\n"
+    "  -T US       the first message falls due at this time of the monotonic clock. A latency counts from the time at which a message is due\n"
+    "  -O OUTCOME  of a message's first delivery: ack, requeue, reject or hold; default ack\n"
+    "  -K N        keep N messages unsettled, and requeue or reject them in random order; needs -D";
 
 enum { SECOND_US = 1000000, MOST_IN_FLIGHT = 1 << 14, MOST_SAMPLES = 1 << 23, LONGEST_NAME = 255, PATIENCE_S = 30 };
 enum { MOST_CONSUMERS = 100, MOST_AHEAD = 2000, MOST_PORTS = 9, MOST_QUEUES = 1000, SAMPLING_US = 20000, NOISE_BYTES = 1 << 22 };
@@ -43,6 +51,7 @@ enum { MOST_CONSUMERS = 100, MOST_AHEAD = 2000, MOST_PORTS = 9, MOST_QUEUES = 10
 typedef struct {
   const Protocol *protocol;
   Target target;
+  Backlog backlog;
   uint16_t ports[MOST_PORTS];
   double warm_up_s, window_s, rate;
   int consumers, port_count, queues;
@@ -66,8 +75,8 @@ typedef struct {
 } Publisher;
 
 static Options options = {
-    .protocol = &AMQP, .target.prefetch = 200, .consumers = 1, .queues = 1, .has_publisher = true, .size = 1024, .most_unconfirmed = 200,
-    .most_published = UINT64_MAX, .most_received = UINT64_MAX};
+    .protocol = &AMQP, .target.prefetch = 200, .backlog.range = 1, .consumers = 1, .queues = 1, .has_publisher = true, .size = 1024,
+    .most_unconfirmed = 200, .most_published = UINT64_MAX, .most_received = UINT64_MAX};
 static Publisher publishers[MOST_PORTS];
 static char queue_names[MOST_QUEUES][LONGEST_NAME + 1];
 static Client consumers[MOST_CONSUMERS];
@@ -75,6 +84,7 @@ static uint64_t published, received;
 static Latencies confirms, deliveries;
 static uint8_t noise[NOISE_BYTES + LARGEST_BODY];
 static int64_t started_at;
+static volatile sig_atomic_t is_interrupted;
 
 static int64_t read_us(clockid_t clock) {
   struct timespec time;
@@ -128,7 +138,8 @@ static Publisher *next_publisher(void) {
 static int64_t publish(Publisher *publisher) {
   int64_t now = now_us();
   uint8_t *body = noise + published * options.size % NOISE_BYTES;
-  memcpy(body, &(uint64_t){htobe64((uint64_t)now)}, TIME_BYTES);
+  int64_t due_at = options.target.has_ledger ? mark_message(&publisher->client, published, body, now) : now;
+  memcpy(body, &(uint64_t){htobe64((uint64_t)due_at)}, TIME_BYTES);
   publisher->client.published++;
   options.protocol->publish(&publisher->client, queue_names[next_queue()], body, options.size);
   published++;
@@ -232,7 +243,7 @@ static void handle_events(int index) {
     if (event.published_at != 0) {
       record(&deliveries, now - (int64_t)event.published_at);
     }
-    received += event.count;
+    received += event.kind == DELIVERY && options.target.has_ledger ? settle_delivery(client_at(index), &event) : event.count;
   }
 }
 
@@ -255,7 +266,7 @@ static void run_until(int64_t deadline) {
   for (int i = options.port_count; i < count && now_us() < deadline; i++) {
     handle_events(i);
   }
-  while (now_us() < deadline && !is_finished()) {
+  while (now_us() < deadline && !is_finished() && !is_interrupted) {
     publish_due_messages();
     struct pollfd polled[MOST_PORTS + MOST_CONSUMERS];
     for (int i = 0; i < count; i++) {
@@ -287,6 +298,7 @@ static void await_all_messages(void) {
   options.most_published = published;
   /* Only the alarm ends this wait early. */
   while (!is_finished()) {
+    is_interrupted = false;
     run_for(1);
   }
 }
@@ -330,9 +342,20 @@ static const Protocol *parse_protocol(void) {
   fail("invalid -P: expected amqp, mqtt, nats or stream, got '%s'", optarg);
 }
 
+static int parse_word(int option, const char *const *known, const char *expected) {
+  for (int i = 0; known[i] != NULL; i++) {
+    if (strcmp(optarg, known[i]) == 0) {
+      return i;
+    }
+  }
+  fail("invalid -%c: expected %s, got '%s'", option, expected, optarg);
+}
+
 static void parse_options(int count, char **words) {
   const double day_s = 86400, most_messages = 1e15;
-  for (int option; (option = getopt(count, words, "p:u:z:w:x:y:s:c:q:r:m:Q:P:A:C:D:nedaF")) != -1;) {
+  static const char *const marks[] = {"none", "delay", "expiration", "priority", "group", "key", NULL};
+  static const char *const outcomes[] = {"ack", "requeue", "reject", "hold", NULL};
+  for (int option; (option = getopt(count, words, "p:u:z:w:x:y:s:c:q:r:m:Q:P:A:C:D:L:M:N:T:O:K:nedaF")) != -1;) {
     switch (option) {
       case 'p': add_port((uint16_t)parse_number(option, 1, UINT16_MAX)); break;
       case 'Q': options.queues = (int)parse_number(option, 1, MOST_QUEUES); break;
@@ -352,14 +375,26 @@ static void parse_options(int count, char **words) {
       case 'D': options.most_received = (uint64_t)parse_number(option, 1, most_messages); break;
       case 's': options.size = (size_t)parse_number(option, TIME_BYTES, LARGEST_BODY); break;
       case 'c': options.most_unconfirmed = (uint64_t)parse_number(option, 1, MOST_IN_FLIGHT); break;
-      case 'q': options.target.prefetch = (uint16_t)parse_number(option, 1, UINT16_MAX); break;
+      case 'q': options.target.prefetch = (uint16_t)parse_number(option, 0, UINT16_MAX); break;
       case 'r': options.rate = parse_number(option, 1, SECOND_US); break;
       case 'n': options.is_reconnecting = true; break;
+      case 'L': options.backlog.path = optarg; break;
+      case 'M': options.backlog.mark = (Mark)parse_word(option, marks, "delay, expiration, priority, group or key"); break;
+      case 'N': options.backlog.range = (uint64_t)parse_number(option, 1, most_messages); break;
+      case 'T': options.backlog.due_at = (int64_t)parse_number(option, 0, most_messages); break;
+      case 'O': options.backlog.outcome = (Outcome)parse_word(option, outcomes, "ack, requeue, reject or hold"); break;
+      case 'K': options.backlog.kept = (uint64_t)parse_number(option, 0, MOST_KEPT); break;
       default: fail("%s", USAGE);
     }
   }
   if (optind != count || options.port_count == 0 || options.port_count > options.queues || options.target.name == NULL || options.window_s <= 0) {
     fail("%s", USAGE);
+  }
+  options.target.has_ledger = options.backlog.path != NULL;
+  options.backlog.expected = options.most_received;
+  bool needs_ledger = options.backlog.mark != NO_MARK || options.backlog.outcome != ACK;
+  if (options.target.has_ledger ? options.protocol != &AMQP || options.size < TIME_BYTES + NUMBER_BYTES : needs_ledger) {
+    fail("-M and -O need -L, and -L needs AMQP and bodies of at least %d bytes", TIME_BYTES + NUMBER_BYTES);
   }
   if (options.queues > 1) {
     options.target.is_declared = true;
@@ -385,6 +420,7 @@ static void print_percentiles(const char *name, Latencies *latencies) {
     qsort(latencies->us, count, sizeof latencies->us[0], compare_latencies);
     printf(", \"%s_p50_us\": %" PRId32, name, latencies->us[count / 2]);
     printf(", \"%s_p99_us\": %" PRId32, name, latencies->us[count * 99 / 100]);
+    printf(", \"%s_min_us\": %" PRId32 ", \"%s_max_us\": %" PRId32, name, latencies->us[0], name, latencies->us[count - 1]);
   }
 }
 
@@ -393,8 +429,17 @@ static void announce(const char *line) {
   fflush(stdout);
 }
 
+static void interrupt(int number) {
+  (void)number;
+  is_interrupted = true;
+}
+
 int main(int count, char **words) {
   parse_options(count, words);
+  signal(SIGINT, interrupt);
+  if (options.target.has_ledger) {
+    open_ledger(&options.backlog);
+  }
   make_noise();
   /* An alarm ends the program if the broker stops answering. Each consumer has its own, because a new session can take a broker long. */
   for (int i = 0; i < options.consumers; i++) {
@@ -428,6 +473,9 @@ int main(int count, char **words) {
   printf(", \"confirmed\": %" PRIu64 ", \"received\": %" PRIu64, confirms.count, received - received_before);
   print_percentiles("confirm", &confirms);
   print_percentiles("consumer", &deliveries);
+  if (options.target.has_ledger) {
+    print_ledger();
+  }
   puts("}");
   if (options.is_draining) {
     drain();

@@ -4,14 +4,19 @@
 
 #include "wire.h"
 
-/* A body begins with the time of its publication, from which the consumer gets the latency. */
-enum { TIME_BYTES = 8 };
+/* A body begins with the time of its publication, from which the consumer gets the latency. With a ledger, it is the time at which the message
+ * is due, and the number of the message follows. */
+enum { TIME_BYTES = 8, NUMBER_BYTES = 8 };
+
+/* What decides the order of a backlog, and what a consumer does with a message. Only AMQP has these. */
+typedef enum { NO_MARK, DELAY, EXPIRATION, PRIORITY, GROUP, KEY } Mark;
+typedef enum { ACK, REQUEUE, REJECT, HOLD } Outcome;
 
 typedef struct {
   /* The name is that of the queue, the stream, the exchange or the topic. */
   const char *name;
   uint16_t prefetch;
-  bool is_declared, is_fan_out, is_replay;
+  bool is_declared, is_fan_out, is_replay, has_ledger;
 } Target;
 
 /* A client is one connection, which either publishes or consumes. */
@@ -22,10 +27,13 @@ typedef struct {
   int number;
   /* A publisher numbers its messages from 1, and this is the latest number. */
   uint64_t published;
+  /* The next message has this mark. The value of a time is in milliseconds. */
+  Mark mark;
+  uint64_t mark_value;
   /* The protocol keeps this between two calls. */
   union {
     struct {
-      uint64_t delivery_tag, body_left, published_at;
+      uint64_t delivery_tag, body_left, published_at, number;
       bool is_body_start;
     } amqp;
     struct {
@@ -46,6 +54,8 @@ typedef struct {
   bool is_multiple;
   /* A DELIVERY has a count of whole messages, and the time in the body, or 0 if the protocol does not look into bodies. */
   uint64_t count, published_at;
+  /* With a ledger, a DELIVERY also has the number in its body, and is not acked yet. */
+  uint64_t tag;
 } Event;
 
 typedef struct {
@@ -61,5 +71,8 @@ typedef struct {
 } Protocol;
 
 extern const Protocol AMQP, MQTT, NATS, STREAM;
+
+/* Puts an ack, or a rejection with or without a requeue, into the output buffer. */
+void settle_amqp(Client *client, uint64_t tag, Outcome outcome);
 
 #endif
