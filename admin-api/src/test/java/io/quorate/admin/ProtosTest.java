@@ -36,6 +36,8 @@ import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.problems.ExplainedSetting;
+import io.quorate.raftqueue.api.problems.PolicyReach;
 import io.quorate.raftqueue.api.problems.UnusedSetting;
 import io.quorate.raftqueue.api.stats.Client;
 import io.quorate.raftqueue.api.stats.UnroutableKeys;
@@ -72,11 +74,13 @@ class ProtosTest {
         pair(Bridges.Status.class, Bridge.newBuilder(), "node", "remaining"),
         pair(Client.class, FlowClient.newBuilder(), "text", "node"),
         pair(Definitions.Progress.class, ImportProgress.newBuilder()),
-        pair(ExchangeDefinition.class, Exchange.newBuilder()),
+        pair(ExchangeDefinition.class, Exchange.newBuilder(), "policy"),
+        pair(ExplainedSetting.class, io.quorate.admin.v1.ExplainedSetting.newBuilder()),
         pair(ImportReport.Counts.class, ImportCounts.newBuilder(), "kind"),
         pair(Migrations.Tally.class, MigrationTally.newBuilder()),
         pair(ParameterDefinition.class, Parameter.newBuilder()),
         pair(PolicyDefinition.class, Policy.newBuilder(), "settings"),
+        pair(PolicyReach.Summary.class, io.quorate.admin.v1.PolicyReach.newBuilder()),
         pair(QueueRepairs.RepairView.class, RepairMessagesResponse.newBuilder()),
         pair(Story.Stories.class, FindMessagesResponse.newBuilder(), "incomplete"),
         pair(StreamStats.class, io.quorate.admin.v1.StreamStats.newBuilder()),

@@ -166,7 +166,8 @@ class ChangeImpactTest extends ThreeNodeFixture {
     declare("shielded", null, numbers(20));
 
     assertThat(questionsOf("policy delete high", "n").get(0))
-        .startsWith("This will delete policy high, which 1 queue has, and remove 19 waiting");
+        .startsWith(
+            "This will delete policy high, which applies to 1 queue, and remove 19 waiting");
     String output = quorate.succeed("policy delete high");
     awaitReady("shielded", 1);
     runPrintedCommands(output);

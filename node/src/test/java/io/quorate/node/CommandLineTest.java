@@ -406,7 +406,8 @@ class CommandLineTest {
     assertThat(done("policy", "set", "all", "^planned$", "max-length=1", "--plan"))
         .isEqualTo(
             """
-            policy all is set, and matches 1 queue in virtual host '/' (only a plan)
+            policy all is set, and applies to 1 queue in virtual host '/' (only a plan)
+              queues: planned
             this would remove 1 waiting message from 1 queue:
               queue planned: 1 message beyond the length limit; they go to the trash
             """);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Settings that are accepted and do nothing are shown as such, and are no problem. */
+/** A queue shows which settings apply. Those that do nothing are shown too, and are no problem. */
 @Tag("admin")
 @Timeout(180)
 class UnusedSettingsTest extends ThreeNodeFixture {
@@ -241,18 +241,91 @@ class UnusedSettingsTest extends ThreeNodeFixture {
             "message-ttl has no effect in queue 'merged', because the argument x-message-ttl");
     assertThat(unusedIn("merged"))
         .containsExactly(
-            "x-max-length: policy 'merge' has the value that applies",
-            "message-ttl of merge: the argument x-message-ttl has the value that applies");
+            "x-max-length: policy 'merge' has a lower limit",
+            "message-ttl of merge: the argument x-message-ttl has a lower limit");
 
     assertThat(setPolicy("cap ^merged$ max-length=5 message-ttl=99 --operator"))
         .doesNotContain("no effect");
     assertThat(unusedIn("merged"))
         .containsExactly(
-            "x-max-length: operator policy 'cap' has the value that applies",
-            "max-length of merge: operator policy 'cap' has the value that applies",
-            "message-ttl of merge: the argument x-message-ttl has the value that applies");
+            "x-max-length: policy 'merge' has a lower limit",
+            "max-length of merge: operator policy 'cap' has a lower limit",
+            "message-ttl of merge: the argument x-message-ttl has a lower limit");
     assertThat(setPolicy("second ^merged$ max-length=1 --plan"))
         .contains("the policy has no effect in queue 'merged', because policy 'merge' comes first");
+  }
+
+  @Test
+  void aClassicAndAQuorumQueueDoWhatTheirSettingsSay() throws Exception {
+    setPolicy("full ^full max-length=10 overflow=drop-head");
+    for (String type : List.of("classic", "quorum")) {
+      String queue = "full." + type;
+      channel.queueDeclare(
+          queue,
+          true,
+          false,
+          false,
+          Map.of("x-queue-type", type, "x-max-length", 3, "x-overflow", "reject-publish"));
+      try (Channel publishing = connection.createChannel()) {
+        publishing.confirmSelect();
+        for (byte number = 1; number <= 5; number++) {
+          publishing.basicPublish("", queue, null, new byte[] {number});
+          publishing.waitForConfirms();
+        }
+      }
+      awaitAsserted(() -> assertThat(channel.messageCount(queue)).isEqualTo(3));
+    }
+
+    assertThat(channel.basicGet("full.classic", true).getBody()).containsExactly(1);
+    assertThat(quorate.succeed("queue show full.classic"))
+        .contains(
+            "Setting: max-length=3 (argument)",
+            "Unused: max-length=10 (policy 'full') is overridden, because the argument x-max-length has a lower limit",
+            "Setting: overflow=reject-publish (argument)");
+    assertThat(channel.basicGet("full.quorum", true).getBody()).containsExactly(3);
+    assertThat(api.get("queues/%2F/full.quorum").get("settings").toString().replace('"', '`'))
+        .contains(
+            "{`key`:`delivery-limit`,`value`:20,`origin`:`queue_type`,`state`:`applies`}",
+            "{`key`:`overflow`,`value`:`drop-head`,`origin`:`policy`,`policy`:`full`,`state`:`applies`}",
+            "`state`:`overridden`,`reason`:`policy 'full' comes first in a quorum queue`");
+  }
+
+  @Test
+  void aPolicySaysWhereItWillApply() throws Exception {
+    for (String queue : List.of("reach.free", "reach.held", "reach.tied")) {
+      channel.queueDeclare(queue, true, false, false, Map.of());
+    }
+    channel.queueDeclare("reach.stream", true, false, false, Map.of("x-queue-type", "stream"));
+    channel.exchangeDeclare("reach.in", "direct", true);
+    setPolicy("holder ^reach.held max-length=9 --priority 5");
+    setPolicy("twin ^reach.tied max-length=9 --priority 1");
+    String held =
+        "the policy has no effect in queue 'reach.held', because policy 'holder' comes first";
+    String skipped = "max-length has no effect in queue 'reach.stream', because streams lack it";
+    String tie =
+        "policy 'twin' has the same priority and also matches queue 'reach.tied', so 'new' applies only because its name sorts first";
+
+    JsonObject reach =
+        api.get(
+            "quorate/v1/policies/%2F/matches?name=new&pattern=%5Ereach&priority=1&keys=max-length");
+
+    assertThat(reach.get("queues")).hasToString("[\"reach.free\",\"reach.tied\"]");
+    assertThat(reach.get("exchanges")).hasToString("[\"reach.in\"]");
+    assertThat(reach.get("passed_over").toString()).contains(held, skipped);
+    assertThat(reach.get("ties").toString()).contains(tie);
+    String words = "new ^reach max-length=9 --priority 1 --apply-to all";
+    assertThat(setPolicy(words + " --plan"))
+        .contains(
+            "applies to 2 queues and 1 exchange",
+            "queues: reach.free, reach.tied",
+            held,
+            skipped,
+            tie);
+    setPolicy(words);
+    assertThat(api.get("exchanges/%2F/reach.in").get("policy").getAsString()).isEqualTo("new");
+    assertThat(quorate.succeed("exchange list")).contains("reach.in direct durable new");
+    assertThat(quorate.succeed("policy delete new --plan"))
+        .contains("which applies to 2 queues and 1 exchange", "exchanges: reach.in");
   }
 
   @Test
@@ -268,7 +341,7 @@ class UnusedSettingsTest extends ThreeNodeFixture {
         .containsExactly(
             "message-ttl of mixed: streams lack it, so the whole policy passes over them");
     assertThat(quorate.succeed("queue show mixed.queue"))
-        .contains("max-age of policy 'mixed' has no effect, because only streams have it");
+        .contains("max-age=1D (policy 'mixed') has no effect, because only streams have it");
 
     setPolicy("first ^mixed.queue max-length=9 --priority 1");
     assertThat(unusedIn("mixed.queue")).isEmpty();

@@ -598,7 +598,8 @@ class QuorateTest {
                     "exchanges",
                     "--plan")
                 .out())
-        .isEqualTo("policy other is set for exchanges in virtual host '/' (only a plan)\n");
+        .isEqualTo(
+            "policy other is set, and applies to nothing in virtual host '/' (only a plan)\n");
   }
 
   @Test
@@ -607,7 +608,7 @@ class QuorateTest {
             cluster
                 .quorate("policy", "set", "events", "^ev", "message-ttl=1000", "overflow=drop-head")
                 .out())
-        .isEqualTo("policy events is set, and matches 0 queues in virtual host '/'\n");
+        .isEqualTo("policy events is set, and applies to nothing in virtual host '/'\n");
     assertThat(cluster.quorate("policy", "list").out())
         .isEqualTo(
             """
@@ -633,7 +634,7 @@ class QuorateTest {
                 + "\"oldest_ms\":null,\"time_in_queue\":[]},"
                 + "\"stats_error\":\"\",\"policy\":\"\",\"operator_policy\":\"\",\"problem\":"
                 + "\"No consumer reads the queue. 11 messages wait.\",\"problem_severity\":\"warning\",\"type\":\"classic\",\"stream\":null,"
-                + "\"paused\":false,\"moving_to_shard\":null,\"settings_without_effect\":[]}");
+                + "\"paused\":false,\"moving_to_shard\":null,\"settings_without_effect\":[],\"settings\":[]}");
     assertThat(answer.getAsJsonArray("replicas").get(1).toString())
         .isEqualTo(
             "{\"node\":2,\"reachable\":true,\"role\":\"leader\",\"term\":1,\"commit_index\":22,"

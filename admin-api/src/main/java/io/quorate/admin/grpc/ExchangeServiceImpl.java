@@ -25,12 +25,14 @@ import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.InternalQueues;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Lists and changes exchanges and bindings, by the rights of AMQP. */
 final class ExchangeServiceImpl implements Methods.Service {
@@ -89,9 +91,15 @@ final class ExchangeServiceImpl implements Methods.Service {
           ListExchangesResponse.Builder response = ListExchangesResponse.newBuilder();
           vhosts.stream()
               .flatMap(vhost -> catalog.listedExchanges(vhost).stream())
-              .forEach(one -> Protos.fill(one, response.addExchangesBuilder()));
+              .forEach(one -> response.addExchanges(toMessage(one, catalog.policy(one))));
           return response.build();
         });
+  }
+
+  private static Exchange.Builder toMessage(
+      ExchangeDefinition exchange, @Nullable PolicyDefinition policy) {
+    return Protos.fill(exchange, Exchange.newBuilder(), "policy")
+        .setPolicy(policy == null ? "" : policy.name());
   }
 
   private CompletableFuture<DeclareExchangeResponse> declareExchange(

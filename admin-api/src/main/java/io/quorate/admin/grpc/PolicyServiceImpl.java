@@ -11,12 +11,12 @@ import io.quorate.admin.v1.DeletePolicyRequest;
 import io.quorate.admin.v1.DeletePolicyResponse;
 import io.quorate.admin.v1.ListPoliciesResponse;
 import io.quorate.admin.v1.Policy;
+import io.quorate.admin.v1.PolicyReach;
 import io.quorate.admin.v1.PolicyServiceGrpc;
 import io.quorate.admin.v1.PolicySetting;
 import io.quorate.admin.v1.SetPolicyRequest;
 import io.quorate.admin.v1.SetPolicyResponse;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -57,12 +57,15 @@ final class PolicyServiceImpl implements Methods.Service {
     return new PolicyImpact(services, call.user(), call.callMs(), request.getPlan())
         .put(policy)
         .thenApplyAsync(
-            impact ->
-                SetPolicyResponse.newBuilder()
-                    .setImpact(impact)
-                    .setQueues(broker.catalog().queuesOf(policy).size())
-                    .addAllWarnings(services.policies().warningsOf(policy))
-                    .build(),
+            impact -> {
+              PolicyReach reach = reachOf(policy);
+              return SetPolicyResponse.newBuilder()
+                  .setImpact(impact)
+                  .setQueues(reach.getQueueCount())
+                  .setReach(reach)
+                  .addAllWarnings(policies.warningsOf(policy))
+                  .build();
+            },
             services.executor());
   }
 
@@ -85,12 +88,15 @@ final class PolicyServiceImpl implements Methods.Service {
     if (policy == null) {
       return DeletePolicyResponse.newBuilder().setMissing(true).build();
     }
-    Catalog catalog = broker.catalog();
-    long queues =
-        catalog.queues(policy.vhost()).stream()
-            .filter(queue -> policy.equals(catalog.policy(queue, policy.operator())))
-            .count();
-    return DeletePolicyResponse.newBuilder().setQueues((int) queues).build();
+    PolicyReach reach = reachOf(policy);
+    return DeletePolicyResponse.newBuilder()
+        .setQueues(reach.getQueueCount())
+        .setReach(reach)
+        .build();
+  }
+
+  private PolicyReach reachOf(PolicyDefinition policy) {
+    return Protos.copy(policies.reachOf(policy).summary(), PolicyReach.getDefaultInstance());
   }
 
   private static PolicyDefinition toDefinition(Policy policy) {

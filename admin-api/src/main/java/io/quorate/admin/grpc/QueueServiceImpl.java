@@ -45,9 +45,10 @@ import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.message.DeleteCondition;
+import io.quorate.raftqueue.api.problems.EffectiveSettings;
+import io.quorate.raftqueue.api.problems.ExplainedSetting;
 import io.quorate.raftqueue.api.problems.QueueProblem;
 import io.quorate.raftqueue.api.problems.UnusedSetting;
-import io.quorate.raftqueue.api.problems.UnusedSettings;
 import io.quorate.raftqueue.api.stats.QueueAges;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.List;
@@ -332,7 +333,11 @@ final class QueueServiceImpl implements Methods.Service {
           if (view.hasLeader()) {
             shown.setLeader(view.getLeader());
           }
-          for (UnusedSetting unused : new UnusedSettings(broker.catalog()).of(queue)) {
+          EffectiveSettings settings = new EffectiveSettings(broker.catalog());
+          for (ExplainedSetting one : settings.of(queue, broker.defaultConsumerTimeoutMs())) {
+            Protos.fill(one, shown.addSettingsBuilder());
+          }
+          for (UnusedSetting unused : settings.unusedIn(queue)) {
             Protos.fill(unused, shown.addSettingsWithoutEffectBuilder());
           }
           return GetQueueResponse.newBuilder()

@@ -7,6 +7,7 @@ import io.quorate.admin.service.Traffic;
 import io.quorate.admin.service.trash.Undo;
 import io.quorate.admin.v1.UndoOffer;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,7 @@ final class ExchangeResource implements Routes.Resource {
       boolean autoDelete,
       boolean internal,
       Map<String, Object> arguments,
+      @Nullable String policy,
       @Nullable String userWhoPerformedAction,
       @Nullable Map<String, Object> messageStats,
       @Nullable List<FlowFields.FlowStats> incoming,
@@ -43,6 +45,7 @@ final class ExchangeResource implements Routes.Resource {
           autoDelete,
           internal,
           arguments,
+          policy,
           userWhoPerformedAction,
           messageStats,
           flows.publishedByChannel(),
@@ -113,13 +116,13 @@ final class ExchangeResource implements Routes.Resource {
       Call call, Map<String, String> only, List<ExchangeDefinition> exchanges) {
     if (!call.wants("message_stats")) {
       return CompletableFuture.completedFuture(
-          exchanges.stream().map(one -> describe(one, Map.of())).toList());
+          exchanges.stream().map(one -> describe(call, one, Map.of())).toList());
     }
     return Traffic.ofExchanges(call.services().reports(), only, call.gathering())
         .thenApplyAsync(
             traffic ->
                 exchanges.stream()
-                    .map(one -> describe(one, traffic.of(one.vhost(), one.name())))
+                    .map(one -> describe(call, one, traffic.of(one.vhost(), one.name())))
                     .toList(),
             call.services().executor());
   }
@@ -129,7 +132,9 @@ final class ExchangeResource implements Routes.Resource {
         () -> call.catalog().exchange(call.vhost(), call.exchange("exchange")), NOT_FOUND);
   }
 
-  private ExchangeView describe(ExchangeDefinition one, Map<String, QueueStats.Traffic> traffic) {
+  private ExchangeView describe(
+      Call call, ExchangeDefinition one, Map<String, QueueStats.Traffic> traffic) {
+    PolicyDefinition policy = call.catalog().policy(one);
     return new ExchangeView(
         one.name(),
         one.vhost(),
@@ -138,6 +143,7 @@ final class ExchangeResource implements Routes.Resource {
         one.autoDelete(),
         one.internal(),
         one.arguments(),
+        policy == null ? null : policy.name(),
         null,
         traffic.isEmpty() ? null : Traffic.describe(traffic),
         null,

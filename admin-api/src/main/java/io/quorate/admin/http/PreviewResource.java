@@ -7,11 +7,13 @@ import io.quorate.admin.service.Operation;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.RoutedMessage;
+import io.quorate.raftqueue.api.problems.PolicyReach;
 import io.quorate.raftqueue.pattern.NamePattern;
 import io.quorate.raftqueue.pattern.PolicyPatternCost;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Which queues a message or a policy would reach. Changes nothing. */
@@ -42,10 +44,16 @@ final class PreviewResource implements Routes.Resource {
         .get(
             "/quorate/v1/policies/:vhost/matches",
             Operation.PREVIEW_POLICY,
-            "the queues that a policy would apply to")
-        .query("pattern string", "apply-to string")
+            "the queues and exchanges that a policy would apply to; keys are separated by commas")
+        .query(
+            "pattern string",
+            "apply-to string",
+            "name string",
+            "priority integer",
+            "keys string",
+            "operator boolean")
         .publishedAs("Matches")
-        .one(RouteView.class, PreviewResource::matches);
+        .one(PolicyReach.Summary.class, PreviewResource::matches);
   }
 
   private static CompletableFuture<RouteView> route(Call call) {
@@ -73,7 +81,7 @@ final class PreviewResource implements Routes.Resource {
     }
   }
 
-  private static RouteView matches(Call call) {
+  private static PolicyReach.Summary matches(Call call) {
     String pattern = call.query("pattern");
     String problem = NamePattern.problem(pattern);
     problem = problem == null ? PolicyPatternCost.problem(pattern) : problem;
@@ -83,7 +91,29 @@ final class PreviewResource implements Routes.Resource {
     String appliesTo =
         Call.requireOneOf(
             "apply-to", call.query().getOrDefault("apply-to", "all"), PolicyDefinition.TARGETS);
-    var policy = new PolicyDefinition(call.vhost(), "", false, pattern, appliesTo, 0, Map.of());
-    return RouteView.of(call.catalog().queuesOf(policy));
+    // Where a policy applies depends on its keys, and not on their values.
+    Map<String, Object> keys =
+        Stream.of(call.query("keys").split(","))
+            .distinct()
+            .collect(Collectors.toMap(key -> key, key -> ""));
+    PolicyDefinition policy =
+        new PolicyDefinition(
+            call.vhost(),
+            call.query("name"),
+            call.flag("operator"),
+            pattern,
+            appliesTo,
+            priority(call),
+            keys);
+    return call.services().policies().reachOf(policy).summary();
+  }
+
+  private static int priority(Call call) {
+    String text = call.query().getOrDefault("priority", "0");
+    try {
+      return Integer.parseInt(text);
+    } catch (NumberFormatException e) {
+      throw HttpError.badRequest("invalid priority: expected an integer of 32 bits, got " + text);
+    }
   }
 }

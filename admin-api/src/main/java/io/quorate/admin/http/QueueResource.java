@@ -19,8 +19,9 @@ import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.message.DeleteCondition;
+import io.quorate.raftqueue.api.problems.EffectiveSettings;
+import io.quorate.raftqueue.api.problems.ExplainedSetting;
 import io.quorate.raftqueue.api.problems.UnusedSetting;
-import io.quorate.raftqueue.api.problems.UnusedSettings;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -43,8 +44,8 @@ record QueueResource(Services services, History history, BulkyCalls lists)
     implements Routes.Resource {
 
   /**
-   * Lists have no consumers, no flows and no settings without effect. The name of the record is the
-   * released one of its schema.
+   * Lists have no consumers, no flows and no settings. The name of the record is the released one
+   * of its schema.
    */
   record Queue(
       @Json.Inline QueueView queue,
@@ -54,12 +55,14 @@ record QueueResource(Services services, History history, BulkyCalls lists)
       @Nullable Map<String, Integer> readers,
       @Nullable List<FlowFields.FlowStats> incoming,
       @Nullable List<FlowFields.FlowStats> deliveries,
+      @Nullable List<ExplainedSetting> settings,
       @Nullable List<UnusedSetting> settingsWithoutEffect) {
 
     static Queue of(
         QueueView queue,
         List<ConsumerView> consumers,
         FlowFields flows,
+        List<ExplainedSetting> settings,
         List<UnusedSetting> unused) {
       return new Queue(
           queue,
@@ -69,6 +72,7 @@ record QueueResource(Services services, History history, BulkyCalls lists)
           queue.type().equals("stream") ? readers(queue, consumers) : null,
           flows.routedByExchange(),
           flows.deliveredByChannel(),
+          settings,
           unused);
     }
 
@@ -242,10 +246,13 @@ record QueueResource(Services services, History history, BulkyCalls lists)
   private CompletableFuture<Queue> get(Call call, QueueDefinition queue, QueueView.Factory views) {
     CompletableFuture<FlowFields> flows =
         FlowFields.of(call, queue.vhost(), all -> all.ofQueue(queue), "incoming", "deliveries");
-    List<UnusedSetting> unused =
-        call.wants("settings_without_effect")
-            ? new UnusedSettings(call.catalog()).of(queue)
-            : List.of();
+    EffectiveSettings effective =
+        call.wants("settings") ? new EffectiveSettings(call.catalog()) : null;
+    List<ExplainedSetting> settings =
+        effective == null
+            ? List.of()
+            : effective.of(queue, services.broker().defaultConsumerTimeoutMs());
+    List<UnusedSetting> unused = effective == null ? List.of() : effective.unusedIn(queue);
     return services
         .stats()
         .of(List.of(queue), gatheringOfFigures(call))
@@ -254,7 +261,8 @@ record QueueResource(Services services, History history, BulkyCalls lists)
             one ->
                 consumers(call, one)
                     .thenCombine(
-                        flows, (all, own) -> Queue.of(views.describe(one), all, own, unused)));
+                        flows,
+                        (all, own) -> Queue.of(views.describe(one), all, own, settings, unused)));
   }
 
   /** Autoscalers ask for a queue every few seconds: consumers are listed only if that is needed. */

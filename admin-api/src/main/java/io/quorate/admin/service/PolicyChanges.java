@@ -10,8 +10,8 @@ import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.problems.PolicyReach;
 import io.quorate.raftqueue.api.problems.Slip;
-import io.quorate.raftqueue.api.problems.UnusedSettings;
 import io.quorate.raftqueue.api.rights.AnswerPendingException;
 import java.util.List;
 import java.util.Objects;
@@ -51,12 +51,17 @@ public final class PolicyChanges {
         .thenCompose(granted -> changes.by(user).make(new CatalogChange.PutPolicy(policy), isPlan));
   }
 
+  /** Where a policy with a valid pattern applies, or would if it were set. */
+  public PolicyReach reachOf(PolicyDefinition policy) {
+    return new PolicyReach(broker.catalog(), policy);
+  }
+
   /** What the author of a policy that {@link #put} has accepted should know about it. */
   public List<String> warningsOf(PolicyDefinition policy) {
     return Stream.concat(
             Slips.of(broker.catalog(), new CatalogChange.PutPolicy(policy)).stream()
                 .map(Slip::text),
-            new UnusedSettings(broker.catalog()).warningsOf(policy).stream())
+            reachOf(policy).warnings().stream())
         .toList();
   }
 

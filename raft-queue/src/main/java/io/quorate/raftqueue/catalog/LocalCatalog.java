@@ -364,6 +364,14 @@ public final class LocalCatalog implements Catalog {
   }
 
   @Override
+  public List<ExchangeDefinition> exchangesOf(PolicyDefinition policy) {
+    Policies alone = Policies.of(List.of(policy));
+    return listedExchanges(policy.vhost()).stream()
+        .filter(exchange -> alone.find(exchange) != null)
+        .toList();
+  }
+
+  @Override
   public List<QueueDefinition> queues(String vhost) {
     return inVhost(
         vhost, host -> host.routes().queues().stream().map(QueueDestination::definition).toList());
@@ -652,6 +660,16 @@ public final class LocalCatalog implements Catalog {
     @Override
     public @Nullable PolicyDefinition policy(ExchangeDefinition exchange) {
       return policies.find(exchange);
+    }
+
+    @Override
+    public List<Tie> ties(QueueDefinition queue) {
+      return policies.ties(queue);
+    }
+
+    @Override
+    public List<Tie> ties(ExchangeDefinition exchange) {
+      return policies.ties(exchange);
     }
 
     @Override

@@ -4,17 +4,15 @@ import io.quorate.raftqueue.api.catalog.Catalog.Tie;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.NameRange;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
-import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.QueueType;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
+import io.quorate.raftqueue.api.catalog.SettingSources;
 import io.quorate.raftqueue.catalog.PolicyIndex.Match;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
@@ -301,29 +299,13 @@ final class Policies {
   QueueSettings settings(QueueDefinition queue) {
     PolicyDefinition policy = find(queue, false);
     PolicyDefinition operator = find(queue, true);
-    RetryCounts counts =
-        queue.has(QueueRole.Rule.HAS_POLICIES) ? retryCounts(queue.vhost()) : RetryCounts.ALL;
+    RetryCounts counts = retryCounts(queue.vhost());
     if (policy == null
         && operator == null
         && counts == RetryCounts.ALL
         && !QueueArguments.anySetting(queue.arguments())) {
       return QueueSettings.NONE;
     }
-    return QueueSettings.of(
-        queue.arguments(), keysFor(queue, policy), keysFor(queue, operator), counts);
-  }
-
-  /**
-   * An end marker that expired would strand the messages in transit. It keeps the other limits,
-   * because any client can give such a name to a queue.
-   */
-  private static Map<String, Object> keysFor(
-      QueueDefinition queue, @Nullable PolicyDefinition policy) {
-    Map<String, Object> keys = policy == null ? Map.of() : policy.settings();
-    if (!queue.has(QueueRole.Rule.EXPIRES_BY_POLICY)) {
-      keys = new HashMap<>(keys);
-      keys.remove(QueueArgument.EXPIRES.policyKey());
-    }
-    return keys;
+    return new SettingSources(queue, policy, operator, counts).settings();
   }
 }

@@ -13,6 +13,7 @@ import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.Remnant;
 import io.quorate.raftqueue.api.catalog.SavedQueue;
+import io.quorate.raftqueue.api.catalog.SettingSources;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.catalog.routing.QueueDestination;
 import java.util.List;
@@ -63,13 +64,14 @@ public final class TrashLabels {
       return "the trash keeps no queue of the broker itself";
     }
     QueueDefinition owner = catalog.read(state -> Tombstones.ownerOf(queue, state));
-    return isOff(policies.apply(owner, false)) || isOff(policies.apply(owner, true))
+    return isOff(policies.apply(owner, false), policies.apply(owner, true))
         ? "a policy turns the trash off for this queue"
         : null;
   }
 
-  private static boolean isOff(@Nullable PolicyDefinition policy) {
-    return policy != null && Boolean.FALSE.equals(policy.settings().get(PolicyDefinition.TRASH));
+  private static boolean isOff(
+      @Nullable PolicyDefinition policy, @Nullable PolicyDefinition operator) {
+    return Boolean.FALSE.equals(SettingSources.chooseTrash(policy, operator).value());
   }
 
   /**
@@ -183,7 +185,7 @@ public final class TrashLabels {
         .forEach(queue -> verdict.addErasedQueueIds(queue.ref().id()));
     if (deletion instanceof CatalogChange.DeleteVhost c) {
       catalog.exchanges(c.vhost()).stream()
-          .filter(exchange -> hasDefinitions && isOff(catalog.policy(exchange)))
+          .filter(exchange -> hasDefinitions && isOff(catalog.policy(exchange), null))
           .forEach(exchange -> verdict.addErasedExchanges(exchange.name()));
       return verdict.setDisposal(disposal(Disposal.Cause.VHOST_DELETED, user));
     } else if (!hasDefinitions || queues.isEmpty() || !isMeantToLast(queues.get(0), user)) {
@@ -207,7 +209,7 @@ public final class TrashLabels {
     } else if (catalog.membership().level() < Release.LEVEL_5) {
       return "the trash keeps exchanges only from feature level 5 on";
     }
-    return isOff(catalog.policy(exchange))
+    return isOff(catalog.policy(exchange), null)
         ? "a policy turns the trash off for this exchange"
         : null;
   }

@@ -15,9 +15,9 @@ import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.problems.EffectiveSettings;
 import io.quorate.raftqueue.api.problems.QueueProblems;
 import io.quorate.raftqueue.api.problems.UnusedSetting;
-import io.quorate.raftqueue.api.problems.UnusedSettings;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -234,11 +234,11 @@ final class Checklist {
 
   /** The queues work, so it is only information. A mistake is rare, and therefore comes first. */
   private void checkUnusedSettings() {
-    UnusedSettings unused = new UnusedSettings(catalog);
+    EffectiveSettings settings = new EffectiveSettings(catalog);
     Map<UnusedSetting, List<String>> queues = new LinkedHashMap<>();
     for (QueueDefinition queue : catalog.queues()) {
-      unused
-          .of(queue)
+      settings
+          .unusedIn(queue)
           .forEach(one -> queues.computeIfAbsent(one, none -> new ArrayList<>()).add(name(queue)));
     }
     queues.entrySet().stream()

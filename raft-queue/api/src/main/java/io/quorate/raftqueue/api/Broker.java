@@ -67,6 +67,11 @@ public interface Broker {
     return vhost == null ? null : vhost.defaultQueueType();
   }
 
+  /** How long this node lets a consumer keep a message unless its queue says; 0 for no limit. */
+  default long defaultConsumerTimeoutMs() {
+    return 0;
+  }
+
   /** Tells other nodes how much of a named thing the clients of this node use. Must not block. */
   default void reportUsage(ToLongFunction<String> counts) {}
 

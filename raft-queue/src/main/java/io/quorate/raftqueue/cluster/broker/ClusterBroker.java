@@ -58,6 +58,7 @@ import io.quorate.raftqueue.cluster.peer.ClusterClock;
 import io.quorate.raftqueue.cluster.peer.PeerUsage;
 import io.quorate.raftqueue.limits.PublisherFlowControl;
 import io.quorate.raftqueue.queue.DeadLetter;
+import io.quorate.raftqueue.shard.ShardSettings;
 import io.quorate.raftqueue.thread.Activity;
 import io.quorate.raftqueue.thread.CountedProgress;
 import io.quorate.raftqueue.thread.Progress;
@@ -85,6 +86,7 @@ public final class ClusterBroker implements Broker {
 
   private final String clusterName;
   private final @Nullable String defaultQueueType;
+  private final long defaultConsumerTimeoutMs;
   private final int node;
   private final int requestTimeoutMs;
   private final int peekMessages;
@@ -133,6 +135,8 @@ public final class ClusterBroker implements Broker {
     this.usage = usage;
     this.clusterName = ClusterSettings.displayName(config.settings(), config.cluster());
     this.defaultQueueType = ClusterSettings.defaultQueueType(config.settings());
+    this.defaultConsumerTimeoutMs =
+        config.settings().get(ShardSettings.CONSUMER_TIMEOUT).toMillis();
     this.node = config.nodeId();
     this.requestTimeoutMs = config.settings().millis(ClusterSettings.REQUEST_TIMEOUT);
     this.peekMessages = config.settings().get(ClusterSettings.PEEK_MESSAGES);
@@ -156,6 +160,11 @@ public final class ClusterBroker implements Broker {
   public @Nullable String defaultQueueType(@Nullable VhostDefinition vhost) {
     String own = Broker.super.defaultQueueType(vhost);
     return own == null ? defaultQueueType : own;
+  }
+
+  @Override
+  public long defaultConsumerTimeoutMs() {
+    return defaultConsumerTimeoutMs;
   }
 
   @Override

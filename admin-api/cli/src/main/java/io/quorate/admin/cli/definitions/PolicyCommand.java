@@ -14,11 +14,13 @@ import io.quorate.admin.v1.DeletePolicyResponse;
 import io.quorate.admin.v1.ListPoliciesRequest;
 import io.quorate.admin.v1.ListPoliciesResponse;
 import io.quorate.admin.v1.Policy;
+import io.quorate.admin.v1.PolicyReach;
 import io.quorate.admin.v1.PolicyServiceGrpc;
 import io.quorate.admin.v1.PolicySetting;
 import io.quorate.admin.v1.SetPolicyRequest;
 import io.quorate.admin.v1.SetPolicyResponse;
 import io.quorate.raftqueue.system.PlainText;
+import java.io.PrintWriter;
 import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -103,24 +105,45 @@ public final class PolicyCommand extends CommandGroup {
       reply = client.call(method, request.setPlan(options.plan).build());
       ImpactLines.warnIfRepeated(root, options, client);
     }
-    String matches =
-        appliesTo.equals("exchanges")
-            ? " for exchanges"
-            : ", and matches " + Words.count(reply.getQueues(), "queue");
     String line =
-        "policy %s is set%s in virtual host '%s'%s"
-            .formatted(name, matches, vhost.name, Words.onlyPlanned(options.plan));
-    print(reply, line, reply.getImpact(), options);
+        "policy %s is set, and applies to %s in virtual host '%s'%s"
+            .formatted(name, count(reply.getReach()), vhost.name, Words.onlyPlanned(options.plan));
+    print(reply, line, reply.getReach(), reply.getImpact(), options);
     reply.getWarningsList().forEach(root::printNote);
   }
 
-  private void print(Message reply, String line, ChangeImpact impact, Deletion options) {
+  private void print(
+      Message reply, String line, PolicyReach reach, ChangeImpact impact, Deletion options) {
     root.print(
         reply,
         out -> {
           out.println(PlainText.printable(line));
+          if (options.plan) {
+            printNames("queues", reach.getQueuesList(), reach.getQueueCount(), out);
+            printNames("exchanges", reach.getExchangesList(), reach.getExchangeCount(), out);
+          }
           ImpactLines.print(impact, options.plan, out);
         });
+  }
+
+  private static void printNames(String kind, List<String> names, int count, PrintWriter out) {
+    if (count > 0) {
+      String more = count > names.size() ? " and " + (count - names.size()) + " more" : "";
+      String shown =
+          names.stream()
+              .map(name -> name.isEmpty() ? "(default)" : name)
+              .collect(Collectors.joining(", "));
+      out.println(PlainText.printable("  " + kind + ": " + shown + more));
+    }
+  }
+
+  private static String count(PolicyReach reach) {
+    String queues = Words.count(reach.getQueueCount(), "queue");
+    String exchanges = Words.count(reach.getExchangeCount(), "exchange");
+    if (reach.getExchangeCount() == 0) {
+      return reach.getQueueCount() == 0 ? "nothing" : queues;
+    }
+    return reach.getQueueCount() == 0 ? exchanges : queues + " and " + exchanges;
   }
 
   private PolicySetting parse(String setting) {
@@ -163,14 +186,12 @@ public final class PolicyCommand extends CommandGroup {
           options.plan && !reply.getMissing()
               ? "this would " + deletion(name, reply)
               : "policy " + name + (reply.getMissing() ? " does not exist" : " is deleted");
-      print(reply, line, reply.getImpact(), options);
+      print(reply, line, reply.getReach(), reply.getImpact(), options);
     }
   }
 
   private static String deletion(String name, DeletePolicyResponse plan) {
-    int queues = plan.getQueues();
-    return "delete policy %s, which %s %s"
-        .formatted(name, Words.count(queues, "queue"), queues == 1 ? "has" : "have");
+    return "delete policy %s, which applies to %s".formatted(name, count(plan.getReach()));
   }
 
   private static Table<Policy> table(List<Policy> policies) {

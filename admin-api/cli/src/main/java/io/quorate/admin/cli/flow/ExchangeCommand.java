@@ -50,6 +50,7 @@ public final class ExchangeCommand extends CommandGroup {
                 (one.getDurable() ? "durable" : "transient")
                     + (one.getAutoDelete() ? ", auto-delete" : "")
                     + (one.getInternal() ? ", internal" : ""))
+        .left("POLICY", Exchange::getPolicy)
         .left("ARGUMENTS", one -> Arguments.text(one.getArguments()));
   }
 

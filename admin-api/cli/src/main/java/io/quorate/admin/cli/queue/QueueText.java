@@ -1,15 +1,16 @@
 package io.quorate.admin.cli.queue;
 
+import io.quorate.admin.Structs;
 import io.quorate.admin.cli.cluster.ShardCommand;
 import io.quorate.admin.cli.flow.FlowText;
 import io.quorate.admin.cli.text.Durations;
 import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.cli.text.Words;
+import io.quorate.admin.v1.ExplainedSetting;
 import io.quorate.admin.v1.GetQueueResponse;
 import io.quorate.admin.v1.Queue;
 import io.quorate.admin.v1.QueueStats;
 import io.quorate.admin.v1.StreamStats;
-import io.quorate.admin.v1.UnusedSetting;
 import io.quorate.raftqueue.system.PlainText;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -83,11 +84,7 @@ final class QueueText {
     if (!queue.getProblem().isEmpty()) {
       out.println("Problem:   " + PlainText.printable(queue.getProblem()));
     }
-    for (UnusedSetting unused : queue.getSettingsWithoutEffectList()) {
-      String origin = unused.getPolicy().isEmpty() ? "" : " of policy '" + unused.getPolicy() + "'";
-      String text = unused.getKey() + origin + " has no effect, because " + unused.getReason();
-      out.println("Unused:    " + PlainText.printable(text));
-    }
+    queue.getSettingsList().forEach(one -> out.println(PlainText.printable(line(one))));
     if (queue.hasStream()) {
       printStream(queue.getStats(), queue.getStream(), out);
     } else if (queue.hasStats()) {
@@ -119,6 +116,26 @@ final class QueueText {
       ShardCommand.replicas(reply.getReplicasList()).print(out);
     }
     FlowText.printOfQueue(reply.getUses(), out);
+  }
+
+  private static String line(ExplainedSetting setting) {
+    String origin =
+        switch (setting.getOrigin()) {
+          case "argument" -> "argument";
+          case "policy" -> "policy '" + setting.getPolicy() + "'";
+          case "operator_policy" -> "operator policy '" + setting.getPolicy() + "'";
+          case "vhost" -> "default of the virtual host";
+          case "node" -> "default of the node";
+          default -> "default";
+        };
+    String given =
+        "%s=%s (%s)".formatted(setting.getKey(), Structs.toObject(setting.getValue()), origin);
+    String reason = setting.getReason();
+    return switch (setting.getState()) {
+      case "applies" -> "Setting:   " + given + (reason.isEmpty() ? "" : "; " + reason);
+      case "overridden" -> "Unused:    " + given + " is overridden, because " + reason;
+      default -> "Unused:    " + given + " has no effect, because " + reason;
+    };
   }
 
   private static void printStream(QueueStats stats, StreamStats stream, PrintWriter out) {

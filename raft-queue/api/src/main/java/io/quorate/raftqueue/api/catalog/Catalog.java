@@ -106,6 +106,11 @@ public interface Catalog extends QueuePlaces {
   /** The queues whose names match a policy, whether the catalog has the policy or not. */
   List<QueueDefinition> queuesOf(PolicyDefinition policy);
 
+  /** As {@link #queuesOf(PolicyDefinition)}, for the {@link #listedExchanges}. */
+  default List<ExchangeDefinition> exchangesOf(PolicyDefinition policy) {
+    return List.of();
+  }
+
   /** The policy that a queue has, or its operator policy; null without one. */
   @Nullable PolicyDefinition policy(QueueDefinition queue, boolean operator);
 

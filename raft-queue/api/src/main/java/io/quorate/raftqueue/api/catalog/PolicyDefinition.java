@@ -106,6 +106,10 @@ public record PolicyDefinition(
           .reversed()
           .thenComparing(PolicyDefinition::name);
 
+  public PolicyDefinition withSettings(Map<String, Object> others) {
+    return new PolicyDefinition(vhost, name, operator, pattern, appliesTo, priority, others);
+  }
+
   /** Whether the value of a key is true or false. */
   public static boolean isBoolean(String key) {
     QueueArgument row = QueueArgument.find("x-" + key);

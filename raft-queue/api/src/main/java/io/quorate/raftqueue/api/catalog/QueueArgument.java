@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.api.catalog;
 
+import io.quorate.raftqueue.api.catalog.SettingChoice.Rule;
+import io.quorate.raftqueue.api.catalog.SettingChoice.Source;
 import io.quorate.raftqueue.api.stream.StreamAge;
 import java.math.BigDecimal;
 import java.util.Arrays;
@@ -297,31 +299,43 @@ public enum QueueArgument {
       for (Map.Entry<String, Object> setting : operatorPolicy.settings().entrySet()) {
         QueueArgument row = find("x-" + setting.getKey());
         Merge merge = row == null ? Merge.LOWEST : row.merge;
-        Object own = effective.get(setting.getKey());
-        effective.put(setting.getKey(), prefer(merge, setting.getValue(), own));
+        SettingChoice cap = SettingChoice.of(Source.OPERATOR_POLICY, setting.getValue());
+        SettingChoice own = SettingChoice.of(Source.POLICY, effective.get(setting.getKey()));
+        SettingChoice choice =
+            setting.getKey().equals(PolicyDefinition.TRASH)
+                ? SettingSources.chooseTrash(policy, operatorPolicy)
+                : prefer(merge, cap, own, Rule.FIRST);
+        effective.put(setting.getKey(), choice.value());
       }
     }
     return effective;
   }
 
-  /** The value that applies to a queue; null if nothing sets it. */
-  @Nullable Object valueOf(
+  /** Decides which value applies to a queue. */
+  SettingChoice choose(
       QueueType type,
       Map<String, Object> arguments,
       Map<String, Object> policy,
       Map<String, Object> operatorPolicy) {
     // An ignored number must not win over a policy as the lower one.
-    Object declared =
+    Object argument =
         isIgnored(arguments.get(label)) ? QueueSettings.UNLIMITED : arguments.get(label);
-    Object ofPolicy = isPolicyKey(false) ? policy.get(policyKey) : null;
-    boolean isPolicyFirst =
-        merge == Merge.POLICY || (merge == Merge.ARGUMENT_IF_CLASSIC && type != QueueType.CLASSIC);
-    Object own =
-        isPolicyFirst ? prefer(merge, ofPolicy, declared) : prefer(merge, declared, ofPolicy);
-    if (type == QueueType.STREAM && ofPolicy != null && this != TRANSFORMATION) {
-      own = ofPolicy; // as in RabbitMQ, a policy can also lengthen the retention
+    SettingChoice declared = SettingChoice.of(Source.ARGUMENT, argument);
+    SettingChoice ofPolicy =
+        SettingChoice.of(Source.POLICY, isPolicyKey(false) ? policy.get(policyKey) : null);
+    Rule rule = merge == Merge.ARGUMENT_IF_CLASSIC ? Rule.FIRST_IN_TYPE : Rule.FIRST;
+    SettingChoice own;
+    if (type == QueueType.STREAM && this != TRANSFORMATION) {
+      // As in RabbitMQ, a policy can also lengthen the retention.
+      own = ofPolicy.over(declared, Rule.FIRST_IN_TYPE);
+    } else if (merge == Merge.POLICY
+        || (merge == Merge.ARGUMENT_IF_CLASSIC && type != QueueType.CLASSIC)) {
+      own = prefer(merge, ofPolicy, declared, rule);
+    } else {
+      own = prefer(merge, declared, ofPolicy, rule);
     }
-    return isPolicyKey(true) ? prefer(merge, operatorPolicy.get(policyKey), own) : own;
+    Object cap = isPolicyKey(true) ? operatorPolicy.get(policyKey) : null;
+    return prefer(merge, SettingChoice.of(Source.OPERATOR_POLICY, cap), own, Rule.FIRST);
   }
 
   /** The limit that a value sets. A time of more than ten years, as a policy can have, is none. */
@@ -384,10 +398,13 @@ public enum QueueArgument {
         : QueueSettings.UNLIMITED;
   }
 
-  /** The first value, unless it is missing or the second value is a lower limit. */
-  private static @Nullable Object prefer(
-      Merge merge, @Nullable Object first, @Nullable Object second) {
-    return first == null || limitOf(merge, second) < limitOf(merge, first) ? second : first;
+  /** The lower limit wins. If neither is lower, the first value wins by the given rule. */
+  private static SettingChoice prefer(
+      Merge merge, SettingChoice first, SettingChoice second, Rule rule) {
+    int order = Long.compare(limitOf(merge, first.value()), limitOf(merge, second.value()));
+    return order > 0
+        ? second.over(first, Rule.LOWER)
+        : first.over(second, order < 0 ? Rule.LOWER : rule);
   }
 
   private static Values millis(long min) {

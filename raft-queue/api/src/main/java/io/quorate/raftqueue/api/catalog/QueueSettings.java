@@ -4,6 +4,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -98,7 +99,7 @@ public record QueueSettings(
       RetryCounts retryCounts) {
     QueueType type = QueueType.of(arguments);
     Function<QueueArgument, @Nullable Object> value =
-        row -> row.valueOf(type, arguments, policy, operator);
+        row -> row.choose(type, arguments, policy, operator).value();
     Function<QueueArgument, @Nullable String> text =
         row -> value.apply(row) instanceof String string ? string : null;
     ToLongFunction<QueueArgument> limit = row -> row.limitOf(value.apply(row));
@@ -131,7 +132,7 @@ public record QueueSettings(
         single,
         limit.applyAsLong(QueueArgument.CONSUMER_TIMEOUT),
         QueueArgument.CONSUMER_TIMEOUT.limitOf(
-            QueueArgument.CONSUMER_TIMEOUT.valueOf(type, Map.of(), policy, operator)),
+            QueueArgument.CONSUMER_TIMEOUT.choose(type, Map.of(), policy, operator).value()),
         groups ? 0 : maxPriority,
         groups ? 0 : type.defaultPriority,
         groups,
@@ -194,6 +195,24 @@ public record QueueSettings(
       return UNLIMITED;
     }
     return ownMs > 0 ? Math.min(ownMs, maxConsumerTimeout) : consumerTimeout;
+  }
+
+  /**
+   * As {@link #timeoutOfConsumer(long)}, with the default of a node.
+   *
+   * @param nodeMs 0 if the node has no default
+   * @param queue is asked only if that default could apply; gives null for a deleted queue
+   */
+  public long timeoutOfConsumer(
+      long ownMs, long nodeMs, Supplier<@Nullable QueueDefinition> queue) {
+    long timeout = timeoutOfConsumer(ownMs);
+    if (nodeMs == 0 || ownMs > 0 || timeout != UNLIMITED) {
+      return timeout;
+    }
+    QueueDefinition definition = queue.get();
+    return definition != null && definition.has(QueueRole.Rule.HAS_DEFAULT_TIMEOUT)
+        ? nodeMs
+        : timeout;
   }
 
   /** Whether they can give a new message a time to live, take it for a duplicate, or refuse it. */

@@ -11,29 +11,21 @@ import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.QueueType;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.RetryPauses;
-import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.catalog.SettingSources;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.settings.Suggestions;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the arguments of one queue, and the keys of its two policies, that have no effect. */
+/** Says why an argument or a policy's key would do nothing in one queue, even without a rival. */
 final class SettingRules {
-
-  /** A declaration can have thousands of arguments. */
-  private static final int MAX_ARGUMENTS = 100;
 
   private static final String ONLY_RABBITMQ = "it only tunes RabbitMQ";
 
@@ -48,64 +40,20 @@ final class SettingRules {
 
   private final Catalog catalog;
   private final QueueDefinition queue;
-  private final @Nullable PolicyDefinition policy;
-  private final @Nullable PolicyDefinition operator;
+  private final SettingSources sources;
   private final QueueSettings settings;
 
-  SettingRules(
-      Catalog catalog,
-      QueueDefinition queue,
-      @Nullable PolicyDefinition policy,
-      @Nullable PolicyDefinition operator) {
+  SettingRules(Catalog catalog, SettingSources sources, QueueSettings settings) {
     this.catalog = catalog;
-    this.queue = queue;
-    this.policy = policy;
-    this.operator = operator;
-    VhostDefinition vhost = catalog.vhost(queue.vhost());
-    this.settings =
-        QueueSettings.of(
-            queue.arguments(),
-            keysOf(policy),
-            keysOf(operator),
-            vhost == null ? RetryCounts.ALL : vhost.retryCounts());
-  }
-
-  private static Map<String, Object> keysOf(@Nullable PolicyDefinition policy) {
-    return policy == null ? Map.of() : policy.settings();
-  }
-
-  List<UnusedSetting> ofArguments() {
-    List<UnusedSetting> found = new ArrayList<>();
-    for (String name : queue.arguments().keySet().stream().sorted().limit(MAX_ARGUMENTS).toList()) {
-      QueueArgument row = QueueArgument.find(name);
-      String reason = row == null ? whyUnknown(name) : whyArgument(row);
-      if (reason != null) {
-        found.add(new UnusedSetting(name, null, reason));
-      }
-    }
-    return found;
-  }
-
-  List<UnusedSetting> ofPolicy(boolean isOperator) {
-    PolicyDefinition source = isOperator ? operator : policy;
-    List<UnusedSetting> found = new ArrayList<>();
-    if (source != null) {
-      new TreeMap<>(source.settings())
-          .forEach(
-              (key, value) -> {
-                String reason = whyKey(source, key, value);
-                if (reason != null) {
-                  found.add(new UnusedSetting(key, source.name(), reason));
-                }
-              });
-    }
-    return found;
+    this.queue = sources.queue();
+    this.sources = sources;
+    this.settings = settings;
   }
 
   // ---- names
 
   /** An application may keep notes of its own in arguments whose names lack the {@code x-}. */
-  private @Nullable String whyUnknown(String name) {
+  @Nullable String whyUnknown(String name) {
     if (queue.role() != QueueRole.ORDINARY || OWN_MARKS.stream().anyMatch(name::startsWith)) {
       return null;
     }
@@ -128,33 +76,27 @@ final class SettingRules {
         || PolicyDefinition.OF_MISSING_FEATURES.contains(key);
   }
 
-  private @Nullable String whyKey(PolicyDefinition source, String key, Object value) {
+  @Nullable String whyKey(String key, Object value) {
     if (isTuning(key)) {
       return ONLY_RABBITMQ;
     } else if (key.equals(PolicyDefinition.ALTERNATE)) {
-      return source.appliesTo().equals("all") ? null : "only exchanges have it";
+      return "only exchanges have it";
     } else if (key.equals(PolicyDefinition.HISTORY_STREAM)) {
       QueueDefinition stream = catalog.queue(queue.vhost(), String.valueOf(value));
       return stream != null && stream.isStream() ? null : "there is no stream '" + value + "'";
     }
     QueueArgument row = QueueArgument.find("x-" + key);
-    if (row == null) {
-      return null;
-    }
-    String reason = whyNotInForce(row, value);
-    // An operator policy is a cap, which is meant to leave lower limits alone.
-    return reason != null || source.operator() ? reason : whyOverridden(row, value, false);
+    return row == null ? null : whyNotInForce(row, value);
   }
 
   // ---- values
 
-  private @Nullable String whyArgument(QueueArgument row) {
+  @Nullable String whyArgument(QueueArgument row) {
     Object value = queue.arguments().get(row.label());
     if (isInvalid(row, value)) {
       return "its value is not " + row.validValues().text();
     }
-    String reason = whyNotInForce(row, value);
-    return reason != null ? reason : whyOverridden(row, value, true);
+    return whyNotInForce(row, value);
   }
 
   /** RabbitMQ, or an earlier release, accepts any value for these arguments. */
@@ -192,10 +134,11 @@ final class SettingRules {
           ONLY_RABBITMQ;
       case LEADER_LOCATOR -> unless(queue.ref().replicated(), "the queue is not replicated");
       case CONSUMER_TIMEOUT -> unless(!queue.isStream(), "the readers of a stream have no timeout");
-      case OVERFLOW -> whyNoOverflow(value);
+      case OVERFLOW ->
+          unless(settings.limitsLength(), "the queue has neither max-length nor max-length-bytes");
       case RETRY_TYPE, RETRY_MIN, RETRY_MAX, RETRY_MULTIPLIER, RETRY_JITTER -> {
         String reason = "disabled".equals(value) ? null : whyNoPauses();
-        yield reason != null ? reason : whyNotInPauses(row, value);
+        yield reason != null ? reason : whyNotInPauses(row);
       }
       case DEAD_LETTER_EXCHANGE -> whyNoDeadLetters(value);
       case DEAD_LETTER_ROUTING_KEY, DEAD_LETTER_STRATEGY ->
@@ -213,16 +156,20 @@ final class SettingRules {
     return hasEffect ? null : reason;
   }
 
-  private @Nullable String whyNoOverflow(@Nullable Object value) {
-    if (!settings.limitsLength()) {
-      return "the queue has neither max-length nor max-length-bytes";
-    }
-    boolean lacksExchange =
-        "reject-publish-dlx".equals(value)
-            && settings.overflow() == QueueSettings.Overflow.REJECT_PUBLISH_DLX
-            && !settings.deadLettersRefused();
-    return unless(
-        !lacksExchange, "the queue has no dead-letter-exchange, so it acts as reject-publish");
+  /** Why the value that applies acts as another one. */
+  @Nullable String whyOnlyInPart(QueueArgument row, @Nullable Object value) {
+    return switch (row) {
+      case OVERFLOW ->
+          unless(
+              !"reject-publish-dlx".equals(value) || settings.deadLettersRefused(),
+              "the queue has no dead-letter-exchange, so it acts as reject-publish");
+      case RETRY_TYPE ->
+          unless(
+              settings.retryCounts() != RetryCounts.ALL
+                  || !("failed".equals(value) || "returned".equals(value)),
+              "the virtual host counts all requeues (retry-counts), so it acts as 'all'");
+      default -> null;
+    };
   }
 
   private @Nullable String whyNoPauses() {
@@ -240,14 +187,9 @@ final class SettingRules {
     return unless(hasRetries, "a delivery-limit of 0 allows no retry");
   }
 
-  private @Nullable String whyNotInPauses(QueueArgument row, @Nullable Object value) {
+  private @Nullable String whyNotInPauses(QueueArgument row) {
     RetryPauses pauses = settings.retryPauses();
     return switch (row) {
-      case RETRY_TYPE ->
-          unless(
-              settings.retryCounts() != RetryCounts.ALL
-                  || !("failed".equals(value) || "returned".equals(value)),
-              "the virtual host counts all requeues (retry-counts), so it acts as 'all'");
       case RETRY_MIN -> unless(pauses.minMs() <= pauses.maxMs(), "delayed-retry-max is lower");
       case RETRY_MULTIPLIER, RETRY_JITTER ->
           unless(pauses.minMs() < pauses.maxMs(), "every pause is as long as delayed-retry-max");
@@ -295,61 +237,7 @@ final class SettingRules {
     return false;
   }
 
-  // ---- sources
-
-  /** The values of the argument, the policy and the operator policy, as far as they are set. */
-  private Stream<Object> valuesOf(QueueArgument row) {
-    return Stream.of(
-            queue.arguments().get(row.label()),
-            keysOf(policy).get(row.policyKey()),
-            keysOf(operator).get(row.policyKey()))
-        .filter(Objects::nonNull);
-  }
-
   private boolean isSet(QueueArgument row) {
-    return valuesOf(row).findAny().isPresent();
-  }
-
-  /** A value has lost if no other source has it, and the queue would be the same without it. */
-  private @Nullable String whyOverridden(
-      QueueArgument row, @Nullable Object value, boolean isArgument) {
-    String text = String.valueOf(value); // an integer has several types
-    if (!row.isPolicyKey(false)
-        || valuesOf(row).count() < 2
-        || valuesOf(row).filter(one -> one.toString().equals(text)).count() > 1
-        || !without(row, isArgument, !isArgument, false).equals(settings)) {
-      return null;
-    }
-    boolean isCapped =
-        keysOf(operator).containsKey(row.policyKey())
-            && (valuesOf(row).count() == 2
-                || !without(row, isArgument, !isArgument, true).equals(settings));
-    String winner;
-    if (isCapped && operator != null) {
-      winner = "operator policy '" + operator.name() + "'";
-    } else if (isArgument && policy != null) {
-      winner = "policy '" + policy.name() + "'";
-    } else {
-      winner = "the argument " + row.label();
-    }
-    return winner + " has the value that applies";
-  }
-
-  /** The settings of the queue if some of the sources lacked a row. */
-  private QueueSettings without(
-      QueueArgument row, boolean inArguments, boolean inPolicy, boolean inOperator) {
-    return QueueSettings.of(
-        without(queue.arguments(), row.label(), inArguments),
-        without(keysOf(policy), row.policyKey(), inPolicy),
-        without(keysOf(operator), row.policyKey(), inOperator),
-        settings.retryCounts());
-  }
-
-  private static Map<String, Object> without(Map<String, Object> all, String key, boolean lacks) {
-    Map<String, Object> rest = new HashMap<>(all);
-    if (lacks) {
-      rest.remove(key);
-    }
-    return rest;
+    return sources.choose(row.policyKey()).winner() != null;
   }
 }

@@ -1,8 +1,6 @@
 package io.quorate.raftqueue.queue.leader.limits;
 
 import io.quorate.link.v1.ConsumerTimedOut;
-import io.quorate.raftqueue.api.catalog.QueueDefinition;
-import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.stats.QueueWaits;
 import io.quorate.raftqueue.queue.leader.consumers.Consumer;
@@ -72,15 +70,7 @@ public final class ConsumerTimeout {
   }
 
   private long findTimeoutMs(QueueSettings settings, long ownMs) {
-    long timeout = settings.timeoutOfConsumer(ownMs);
-    long usual = queue.defaultConsumerTimeoutMs();
-    if (usual == 0 || ownMs > 0 || timeout != QueueSettings.UNLIMITED) {
-      return timeout;
-    }
-    QueueDefinition definition = queue.definition();
-    return definition != null && definition.has(QueueRole.Rule.HAS_DEFAULT_TIMEOUT)
-        ? usual
-        : timeout;
+    return settings.timeoutOfConsumer(ownMs, queue.defaultConsumerTimeoutMs(), queue::definition);
   }
 
   /** Plans the next check. */
