@@ -15,7 +15,7 @@ public final class EnumNames {
     return of(value.getDeclaringClass().getSimpleName(), value.name());
   }
 
-  static String of(EnumValueDescriptor value) {
+  public static String of(EnumValueDescriptor value) {
     return of(value.getType().getName(), value.getName());
   }
 

@@ -65,7 +65,7 @@ record Listing<T>(
 
   private record Keyed<T>(T item, @Nullable JsonElement key) {}
 
-  private record Page(
+  record Page(
       int totalCount,
       int filteredCount,
       int itemCount,

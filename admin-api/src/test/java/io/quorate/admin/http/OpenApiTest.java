@@ -3,16 +3,11 @@ package io.quorate.admin.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.GsonBuilder;
-import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
-import com.google.protobuf.Descriptors.FieldDescriptor;
-import com.google.protobuf.Internal;
-import com.google.protobuf.Message;
 import io.quorate.admin.Json;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Right;
 import io.vertx.core.http.HttpMethod;
-import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,7 +19,6 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** The page docs/openapi.json describes the endpoints as the code has them. */
@@ -71,6 +65,10 @@ class OpenApiTest {
     JsonObject schemas = new JsonObject();
     JsonObject parameters = new JsonObject();
     SHARED.forEach(one -> parameters.add(name(one), queryParameter(one)));
+    parameters
+        .getAsJsonObject("page")
+        .addProperty(
+            "description", "With it, the reply is a Page whose items are those of the list.");
     for (Endpoint endpoint : endpoints()) {
       String path = PARAMETER.matcher(endpoint.path()).replaceAll("{$1}");
       if (!paths.has(path)) {
@@ -81,15 +79,12 @@ class OpenApiTest {
       paths.getAsJsonObject(path).add(method, operation(endpoint));
       for (Endpoint.Schema reply : endpoint.replies().values()) {
         if (!reply.name().isEmpty()) {
-          schemas.add(
-              reply.name(),
-              reply.equals(Endpoint.Schema.TEXT)
-                  ? Json.object("type", "string")
-                  : schema(fields(reply)));
+          schemas.add(reply.name(), Schemas.of(reply));
         }
       }
     }
-    schemas.add(ERROR.name(), schema(fields(ERROR)));
+    schemas.add(ERROR.name(), Schemas.of(ERROR));
+    Schemas.shared().forEach(schemas::add);
     return Json.object(
         "openapi",
         "3.1.0",
@@ -149,7 +144,7 @@ class OpenApiTest {
             "parameters",
             parameters);
     if (!endpoint.body().isEmpty()) {
-      JsonObject body = schema(endpoint.body());
+      JsonObject body = Schemas.declared(endpoint.body());
       if (endpoint.isOwn()) {
         body.addProperty("additionalProperties", false);
       }
@@ -205,102 +200,6 @@ class OpenApiTest {
 
   private static JsonObject content(JsonObject schema) {
     return Json.object("application/json", Json.object("schema", schema));
-  }
-
-  private static List<String> fields(Endpoint.Schema reply) {
-    if (reply.type() == null) {
-      return reply.fields();
-    }
-    List<String> all = fields(reply.type(), false);
-    return reply.fields().isEmpty()
-        ? all
-        : reply.fields().stream()
-            .map(
-                shown ->
-                    all.stream().filter(one -> name(one).equals(shown)).findFirst().orElseThrow())
-            .toList();
-  }
-
-  /** The fields that {@link Json} writes for a record or a message. */
-  private static List<String> fields(Class<?> result, boolean areOptional) {
-    List<String> fields = new ArrayList<>();
-    if (Message.class.isAssignableFrom(result)) {
-      Message empty = Internal.getDefaultInstance(result.asSubclass(Message.class));
-      for (FieldDescriptor field : empty.getDescriptorForType().getFields()) {
-        // The keyword optional puts a field into a oneof of its own.
-        boolean isOptional = areOptional || field.getContainingOneof() != null;
-        if (field.getJavaType() == FieldDescriptor.JavaType.BYTE_STRING) {
-          fields.addAll(List.of(field.getName() + " string?", field.getName() + "_base64 string?"));
-        } else {
-          fields.add(field.getName() + " " + type(field) + (isOptional ? "?" : ""));
-        }
-      }
-      return fields;
-    }
-    for (RecordComponent component : result.getRecordComponents()) {
-      boolean isOptional =
-          areOptional || component.getAnnotatedType().isAnnotationPresent(Nullable.class);
-      if (component.isAnnotationPresent(Json.Inline.class)) {
-        fields.addAll(fields(component.getType(), isOptional));
-      } else {
-        fields.add(
-            Json.name(component) + " " + type(component.getType()) + (isOptional ? "?" : ""));
-      }
-    }
-    return fields;
-  }
-
-  private static String type(FieldDescriptor field) {
-    if (field.isRepeated()) {
-      return field.isMapField() ? "object" : "array";
-    }
-    return switch (field.getJavaType()) {
-      case STRING, ENUM, BYTE_STRING -> "string";
-      case INT, LONG -> "integer";
-      case FLOAT, DOUBLE -> "number";
-      case BOOLEAN -> "boolean";
-      case MESSAGE -> "object";
-    };
-  }
-
-  private static String type(Class<?> type) {
-    return switch (type.getSimpleName()) {
-      case "String" -> "string";
-      case "int", "Integer", "long", "Long" -> "integer";
-      case "double", "Double" -> "number";
-      case "boolean", "Boolean" -> "boolean";
-      case "List", "Set" -> "array";
-      case "Rate" -> "rate";
-      case "JsonPrimitive" -> "integer|string";
-      case "JsonElement" -> "string|number|boolean|object|array";
-      case "Object" -> "object|array";
-      default -> "object";
-    };
-  }
-
-  private static JsonObject schema(List<String> fields) {
-    JsonObject properties = new JsonObject();
-    JsonArray required = new JsonArray();
-    for (String field : fields) {
-      String[] parts = field.split(" ");
-      boolean isOptional = parts[1].endsWith("?");
-      String type = parts[1].replace("?", "");
-      properties.add(
-          parts[0],
-          type.equals("rate")
-              ? Json.object(
-                  "type",
-                  "object",
-                  "properties",
-                  Json.object("rate", Json.object("type", "number")),
-                  "required",
-                  List.of("rate"))
-              : Json.object("type", type.contains("|") ? List.of(type.split("\\|")) : type));
-      if (!isOptional) {
-        required.add(parts[0]);
-      }
-    }
-    return Json.object("type", "object", "properties", properties, "required", required);
   }
 
   @Test
