@@ -132,6 +132,7 @@ nav:
       - docs/contributing/packages.md
       - docs/contributing/add-a-queue-feature.md
       - docs/contributing/add-an-operation.md
+      - docs/contributing/console.md
       - docs/contributing/hot-path.md
       - docs/contributing/failover.md
       - docs/contributing/ratis.md

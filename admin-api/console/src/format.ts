@@ -1,3 +1,5 @@
+import { ExactNumber, parseJson } from './data/json'
+
 const whole = new Intl.NumberFormat('en')
 const oneDigit = new Intl.NumberFormat('en', { maximumFractionDigits: 1 })
 
@@ -48,9 +50,12 @@ const NUMBER =
 
 export const settingText = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value))
 
+/** A text that would be read back as something else, such as "5", gets quotes. */
+const lineOf = (key: string, value: unknown) => (typeof value === 'string' && !isText(key, value) && fromJson(key, value) !== value ? JSON.stringify(value) : settingText(value))
+
 /** A value with several lines goes on in lines that begin with a space. */
 export const settingLines = (settings: Record<string, unknown>) =>
-  Object.entries(settings).map(([key, value]) => `${key} = ${settingText(value).replaceAll('\n', '\n  ')}`).join('\n')
+  Object.entries(settings).map(([key, value]) => `${key} = ${lineOf(key, value).replaceAll('\n', '\n  ')}`).join('\n')
 
 export function parseSettings(lines: string) {
   const settings: Record<string, unknown> = {}
@@ -65,11 +70,14 @@ export function parseSettings(lines: string) {
   return settings
 }
 
-/** What is no JSON is a text, and so is a number that would not be printed as it was typed, such as 1.50 or a long id. */
+/** The broker keeps integers of 64 bits, and prints other numbers as Java does. */
+const isKeptAsTyped = (number: string) => /^-?\d{1,7}\.0$/.test(number) || (/^-?[1-9]\d*$/.test(number) && BigInt.asIntN(64, BigInt(number)) === BigInt(number))
+
+/** What is no JSON is a text, and so is a number that would not be printed as it was typed, such as 1.50. */
 function fromJson(key: string, text: string): unknown {
   try {
-    const value: unknown = JSON.parse(text)
-    return typeof value === 'number' && String(value) !== text && !NUMBER.test(key) ? text : value
+    const value = parseJson(text)
+    return value instanceof ExactNumber && !isKeptAsTyped(text) && !NUMBER.test(key) ? text : value
   } catch {
     return text
   }

@@ -1,6 +1,6 @@
 import { render } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
-import { ApiError, type Me, get, hasTag, useMissing, whenLoggedOut } from './data/api'
+import { useEffect, useRef } from 'preact/hooks'
+import { type Me, hasTag, logOut, useSession } from './data/api'
 import { Access } from './pages/access'
 import { Bridges } from './pages/bridges'
 import { Cluster } from './pages/cluster'
@@ -8,7 +8,7 @@ import { Connection } from './pages/connection'
 import { Connections } from './pages/connections'
 import { Exchanges } from './pages/exchanges'
 import { Find } from './pages/find'
-import { Login, finishSignOn, logOut } from './pages/login'
+import { Login } from './pages/login'
 import { FlowMap } from './pages/map'
 import { Overview } from './pages/overview'
 import { Policies } from './pages/policies'
@@ -17,6 +17,7 @@ import { Queues } from './pages/queues'
 import { link, useRoute } from './route'
 import { Routing } from './pages/routing'
 import { Trash } from './pages/trash'
+import { Freshness } from './ui'
 import { UndoBar } from './pages/undo'
 import './plain'
 import './style.css'
@@ -72,20 +73,12 @@ function Screen({ names, me }: { names: string[]; me: Me }) {
   }
 }
 
-function Incomplete() {
-  const missing = useMissing()
-  return missing ? <p class="warning">This page is incomplete, because there was no reply from {missing}.</p> : null
-}
-
 function App() {
-  const [me, setMe] = useState<Me | null>()
-  const [problem, setProblem] = useState<Error>()
+  const { me, problem } = useSession()
   const { names } = useRoute()
   const screen = names[0] ?? 'overview'
   const title = SCREENS.find((one) => one.name === screen)?.title ?? 'Quorate'
   useEffect(() => {
-    whenLoggedOut(() => setMe(null))
-    finishSignOn().then(() => get<Me>('whoami')).then(setMe, (error: ApiError) => (error.status === 401 ? setMe(null) : setProblem(error)))
     // the browser's own shortcuts stay: the filter has one with a modifier
     const onKey = (event: KeyboardEvent) => {
       const filter = document.querySelector<HTMLInputElement>('input[type=search]')
@@ -107,14 +100,8 @@ function App() {
     }
     shown.current = address
   }, [me, title, address])
-  if (problem) {
-    return <main class="login"><h1>Quorate</h1><p class="problem" role="alert">{problem.message}</p></main>
-  }
-  if (me === undefined) {
-    return null
-  }
-  if (me === null) {
-    return <Login onDone={setMe} />
+  if (!me) {
+    return me === null || problem ? <Login problem={problem} /> : null
   }
   return (
     <>
@@ -126,11 +113,11 @@ function App() {
           ))}
           {MANUAL && <li><a href={MANUAL} target="_blank">Manual</a></li>}
         </ul>
-        <span class="user"><bdi>{me.name}</bdi> <button type="button" onClick={async () => (await logOut()) && setMe(null)}>Log out</button></span>
+        <span class="user"><bdi>{me.name}</bdi> <button type="button" onClick={logOut}>Log out</button></span>
       </nav>
       <main id="main" tabIndex={-1}>
         <UndoBar />
-        <Incomplete />
+        <Freshness />
         <Screen names={names} me={me} />
       </main>
     </>

@@ -1,5 +1,4 @@
 import { useLayoutEffect, useState } from 'preact/hooks'
-import { path, query } from './data/api'
 
 /** The address after '#': the names in its path, and the parameters of the screen. */
 export interface Route {
@@ -7,9 +6,18 @@ export interface Route {
   parameters: URLSearchParams
 }
 
+/** A name that someone has typed can have a percent sign that begins no escape. */
+function decode(name: string) {
+  try {
+    return decodeURIComponent(name)
+  } catch {
+    return name
+  }
+}
+
 function current(): Route {
-  const [address, search] = location.hash.replace(/^#\/?/, '').split('?')
-  return { names: address.split('/').filter(Boolean).map(decodeURIComponent), parameters: new URLSearchParams(search) }
+  const [, address, search] = /^#?([^?]*)(.*)$/s.exec(location.hash)!
+  return { names: address.split('/').filter(Boolean).map(decode), parameters: new URLSearchParams(search) }
 }
 
 export function useRoute(): Route {
@@ -22,7 +30,10 @@ export function useRoute(): Route {
   return route
 }
 
-export const link = (...names: string[]) => '#/' + path(...names)
+export const link = (...names: string[]) => '#/' + names.map(encodeURIComponent).join('/')
+
+/** The parameters of a link, without the empty ones. */
+export const query = (values: Record<string, string | undefined>) => '?' + new URLSearchParams(Object.entries(values).flatMap(([name, value]) => (value ? [[name, value]] : [])))
 
 /** The map around a queue or an exchange. The default exchange has the name that paths give it. */
 export const mapLink = (vhost: string, kind: string, name: string) => link('map') + query({ vhost, [kind]: name || 'amq.default' })
@@ -40,4 +51,24 @@ export function setParameter(name: string, value: string) {
   const search = parameters.toString()
   history.replaceState(null, '', link(...names) + (search && '?' + search))
   dispatchEvent(new HashChangeEvent('hashchange'))
+}
+
+/**
+ * Lets Back return to the place in a long list. The browser tries that too early, before the list has its length.
+ *
+ * @param isReady whether the list has its length
+ */
+export function usePlace(isReady: boolean) {
+  const [top] = useState<number | undefined>(history.state?.top)
+  useLayoutEffect(() => {
+    if (!isReady) {
+      return
+    }
+    if (top !== undefined) {
+      scrollTo(0, top)
+    }
+    const note = () => history.replaceState({ top: scrollY }, '')
+    addEventListener('click', note, true)
+    return () => removeEventListener('click', note, true)
+  }, [isReady])
 }

@@ -1,33 +1,15 @@
 import { useState } from 'preact/hooks'
-import { type Page, call, get, path, query, useFigures } from '../data/api'
+import { type Schema, change, read, useRead } from '../data/api'
 import { bytes, count, ifKnown, plural } from '../format'
 import { Choice, Dialog, Form, Problem, Question, Section, Table, Text } from '../ui'
 import { offerUndo } from './undo'
 
-interface User {
-  name: string
-  tags: string[]
-  password_hash: string
-  hashing_algorithm: string
-}
+type User = Schema<'User'>
 
 /** Regular expressions for names. */
-interface Rights {
-  configure: string
-  write: string
-  read: string
-}
-
-interface Permission extends Rights {
-  user: string
-  vhost: string
-}
-
-interface Vhost {
-  name: string
-  max_bytes?: number
-  used_bytes?: number
-}
+type Rights = Pick<Permission, 'configure' | 'write' | 'read'>
+type Permission = Schema<'Permissions'>
+type Vhost = Schema<'Vhost'>
 
 const MIB = 1024 * 1024
 
@@ -46,12 +28,12 @@ function UserEditor({ user, vhosts, onClose }: { user?: User; vhosts: string[]; 
   const [chosen, setVhost] = useState<string>()
   const vhost = chosen ?? vhosts[0] ?? '' // the window can open before the list has arrived
   const save = async () => {
-    const address = 'users/' + path(name)
-    const known = user && !password ? await get<User>(address) : undefined
+    const path = { user: name }
+    const known = user && !password ? await read('/users/{user}', { path }) : undefined
     const login = known ? { password_hash: known.password_hash, hashing_algorithm: known.hashing_algorithm } : { password }
-    await call('PUT', address, { ...login, tags: tags.split(/[\s,]+/).filter(Boolean).join(',') })
+    await change('put', '/users/{user}', { path, body: { ...login, tags: tags.split(/[\s,]+/).filter(Boolean).join(',') } })
     if (!user && vhost) {
-      await call('PUT', 'permissions/' + path(vhost, name), ALL)
+      await change('put', '/permissions/{vhost}/{user}', { path: { vhost, user: name }, body: ALL })
     }
     onClose()
   }
@@ -73,13 +55,13 @@ function PermissionEditor({ user, permissions, vhosts, onClose }: { user: string
   const known = permissions.find((one) => one.vhost === vhost)
   const [{ configure, write, read }, setRights] = useState<Rights>(known ?? ALL)
   const set = (changed: Partial<Rights>) => setRights({ configure, write, read, ...changed })
-  const address = 'permissions/' + path(vhost, user)
+  const path = { vhost, user }
   const save = async () => {
-    await call('PUT', address, { configure, write, read })
+    await change('put', '/permissions/{vhost}/{user}', { path, body: { configure, write, read } })
     onClose()
   }
   const revoke = async () => {
-    await call('DELETE', address)
+    await change('delete', '/permissions/{vhost}/{user}', { path })
     onClose()
   }
   return (
@@ -99,12 +81,12 @@ function PermissionEditor({ user, permissions, vhosts, onClose }: { user: string
 function QuotaEditor({ vhost, onClose }: { vhost: Vhost; onClose: () => void }) {
   const [quota, setQuota] = useState(vhost.max_bytes === undefined ? '' : String(vhost.max_bytes / MIB))
   const save = async () => {
-    const address = 'vhost-limits/' + path(vhost.name, 'max-bytes')
+    const path = { vhost: vhost.name, limit: 'max-bytes' }
     const value = Math.round(Number(quota) * MIB)
     if (!Number.isSafeInteger(value) || value < 0) {
       throw new Error(`invalid quota: expected a number of MiB, got ${quota}`)
     }
-    await (quota.trim() === '' ? call('DELETE', address) : call('PUT', address, { value }))
+    await (quota.trim() === '' ? change('delete', '/vhost-limits/{vhost}/{limit}', { path }) : change('put', '/vhost-limits/{vhost}/{limit}', { path, body: { value } }))
     onClose()
   }
   return (
@@ -119,9 +101,9 @@ function QuotaEditor({ vhost, onClose }: { vhost: Vhost; onClose: () => void }) 
 const quotaText = ({ max_bytes, used_bytes }: Vhost) => (max_bytes === undefined ? 'none' : `${ifKnown(used_bytes, bytes)} of ${bytes(max_bytes)}`)
 
 function VhostDeletion({ vhost, onClose }: { vhost: string; onClose: () => void }) {
-  const queues = useFigures<Page<unknown>>(`queues/${path(vhost)}?page=1&page_size=1&columns=name`).value
+  const queues = useRead('/queues/{vhost}', { path: { vhost }, query: { page: 1, page_size: 1, columns: 'name' } }).value
   const remove = async () => {
-    const { entry, entries, obstacle } = await call<{ entry: string; entries: string[]; obstacle: string }>('DELETE', `vhosts/${path(vhost)}?offer-undo=true`)
+    const { entry, entries, obstacle } = await change('delete', '/vhosts/{name}', { path: { name: vhost }, query: { 'offer-undo': true } })
     const text = `Deleted virtual host ${vhost}.${entry ? '' : ' Only its queues with messages can return. If you have an export of its definitions, import it first, so that their bindings return too.'}`
     offerUndo(text, [entry, ...entries].map((id) => ({ entry: id, obstacle })), entry !== '')
   }
@@ -135,9 +117,9 @@ function VhostDeletion({ vhost, onClose }: { vhost: string; onClose: () => void 
 /** Users with their permissions in each virtual host. */
 export function Access() {
   const [filter, setFilter] = useState('')
-  const users = useFigures<Page<User>>('users' + query({ page: 1, page_size: MAX_USERS, name: filter }), 15_000, 'users')
-  const permissions = useFigures<Permission[]>('permissions', 15_000)
-  const vhosts = useFigures<Vhost[]>('vhosts?columns=name,max_bytes,used_bytes')
+  const users = useRead('/users', { query: { page: 1, page_size: MAX_USERS, name: filter } }, { everyMs: 15_000, subject: 'users' })
+  const permissions = useRead('/permissions', {}, { everyMs: 15_000 })
+  const vhosts = useRead('/vhosts', { query: { columns: 'name,max_bytes,used_bytes' } })
   const names = (vhosts.value ?? []).map((one) => one.name)
   const [edited, setEdited] = useState<User | 'new'>()
   const [granted, setGranted] = useState<{ user: string; vhosts: string[] }>()
@@ -149,13 +131,10 @@ export function Access() {
     setEdited(undefined)
     setGranted(undefined)
     setRemoved({})
-    users.refresh()
-    permissions.refresh()
     setLimited(undefined)
-    vhosts.refresh()
   }
   const create = async () => {
-    await call('PUT', 'vhosts/' + path(vhost), {})
+    await change('put', '/vhosts/{name}', { path: { name: vhost }, body: {} })
     setVhost('')
     close()
   }
@@ -217,7 +196,7 @@ export function Access() {
       {edited && <UserEditor user={edited === 'new' ? undefined : edited} vhosts={names} onClose={close} />}
       {granted && <PermissionEditor {...granted} permissions={of(granted.user)} onClose={close} />}
       {removed.user !== undefined && (
-        <Question title={`Delete user ${removed.user}?`} submit="Delete" action={() => call('DELETE', 'users/' + path(removed.user!))} onClose={close}>
+        <Question title={`Delete user ${removed.user}?`} submit="Delete" action={() => change('delete', '/users/{user}', { path: { user: removed.user! } })} onClose={close}>
           Its connections are closed.
         </Question>
       )}

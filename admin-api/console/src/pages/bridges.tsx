@@ -1,41 +1,13 @@
 import { useState } from 'preact/hooks'
-import { type Me, type Queue, call, hasTag, path, useFigures } from '../data/api'
+import { type Me, type Queue, type Schema, change, hasTag, useRead, useVhosts } from '../data/api'
 import { ifKnown, parseSettings, plural } from '../format'
 import { Migration } from './migration'
 import { Choice, Dialog, Form, Lines, Problem, Question, Section, Table, Text } from '../ui'
 import { nameOf } from './queues'
 import { link } from '../route'
 
-interface Shovel {
-  vhost: string
-  name: string
-  state: string
-  blocked_status?: string
-  reason?: string
-  src_uri?: string
-  src_address?: string
-  src_queue?: string
-  src_exchange?: string
-  dest_uri?: string
-  dest_address?: string
-  dest_queue?: string
-  dest_exchange?: string
-  forwarded?: number
-  unroutable?: number
-  no_route?: string
-}
-
-interface Link {
-  vhost: string
-  id: string
-  upstream: string
-  type: string
-  exchange?: string
-  queue?: string
-  uri?: string
-  status: string
-  error?: string
-}
+type Shovel = Schema<'Shovel'>
+type Link = Schema<'FederationLink'>
 
 const State = ({ state }: { state: string }) => <span class={state === 'running' || state === 'paused' ? '' : 'warning'}>{state}</span>
 
@@ -50,13 +22,13 @@ const End = ({ name, uri = '' }: { name?: string; uri?: string }) => (
 const EXAMPLE = 'src-uri = amqp://\nsrc-queue = \ndest-uri = amqp://\ndest-queue = '
 
 function NewShovel({ onClose }: { onClose: () => void }) {
-  const vhosts = (useFigures<{ name: string }[]>('vhosts?columns=name', 60_000).value ?? []).map((one) => one.name)
+  const vhosts = useVhosts()
   const [chosen, setVhost] = useState<string>()
   const vhost = chosen ?? vhosts[0] ?? '/'
   const [name, setName] = useState('')
   const [settings, setSettings] = useState(EXAMPLE)
   const save = async () => {
-    await call('PUT', 'parameters/shovel/' + path(vhost, name), { value: parseSettings(settings) })
+    await change('put', '/parameters/{component}/{vhost}/{name}', { path: { component: 'shovel', vhost, name }, body: { value: parseSettings(settings) } })
     onClose()
   }
   return (
@@ -75,7 +47,7 @@ export function Move({ queue, onClose }: { queue: Queue; onClose: () => void }) 
   const [to, setTo] = useState('')
   const [isStarted, setStarted] = useState(false)
   const move = async () => {
-    await call('POST', `quorate/v1/queues/${path(queue.vhost, queue.name)}/move`, { to })
+    await change('post', '/quorate/v1/queues/{vhost}/{queue}/move', { path: { vhost: queue.vhost, queue: queue.name }, body: { to } })
     setStarted(true)
   }
   return (
@@ -92,22 +64,19 @@ export function Move({ queue, onClose }: { queue: Queue; onClose: () => void }) 
 }
 
 function Shovels({ mayEdit }: { mayEdit: boolean }) {
-  const shovels = useFigures<Shovel[]>('shovels')
+  const shovels = useRead('/shovels', {})
   const [dialog, setDialog] = useState<Shovel | 'new'>()
   const [error, setError] = useState<Error>()
-  const close = () => {
-    setDialog(undefined)
-    shovels.refresh()
-  }
-  const act = (one: Shovel, title: string, method: string, address: string) => (
-    <button type="button" onClick={() => call(method, address).then(() => setError(undefined), setError).then(shovels.refresh)}>{title}<span class="hidden"> {one.name}</span></button>
+  const close = () => setDialog(undefined)
+  const act = (one: Shovel, title: string, action: () => Promise<unknown>) => (
+    <button type="button" onClick={() => action().then(() => setError(undefined), setError)}>{title}<span class="hidden"> {one.name}</span></button>
   )
   const actions = (one: Shovel) => {
-    const own = path(one.vhost, one.name)
+    const path = { vhost: one.vhost, name: one.name }
     return (
       <div class="actions">
-        {one.state === 'paused' ? act(one, 'Resume', 'PUT', `shovels/${own}/resume`) : act(one, 'Pause', 'PUT', `shovels/${own}/pause`)}
-        {one.state !== 'paused' && act(one, 'Restart', 'DELETE', `shovels/vhost/${own}/restart`)}
+        {one.state === 'paused' ? act(one, 'Resume', () => change('put', '/shovels/{vhost}/{name}/resume', { path })) : act(one, 'Pause', () => change('put', '/shovels/{vhost}/{name}/pause', { path }))}
+        {one.state !== 'paused' && act(one, 'Restart', () => change('delete', '/shovels/vhost/{vhost}/{name}/restart', { path }))}
         <button type="button" onClick={() => setDialog(one)}>Delete …<span class="hidden"> {one.name}</span></button>
       </div>
     )
@@ -132,7 +101,7 @@ function Shovels({ mayEdit }: { mayEdit: boolean }) {
       />
       {dialog === 'new' && <NewShovel onClose={close} />}
       {dialog && dialog !== 'new' && (
-        <Question title={`Delete shovel ${dialog.name}?`} submit="Delete" action={() => call('DELETE', 'parameters/shovel/' + path(dialog.vhost, dialog.name))} onClose={close}>
+        <Question title={`Delete shovel ${dialog.name}?`} submit="Delete" action={() => change('delete', '/parameters/{component}/{vhost}/{name}', { path: { component: 'shovel', vhost: dialog.vhost, name: dialog.name } })} onClose={close}>
           Its source no longer sends messages to its destination.
         </Question>
       )}
@@ -141,7 +110,7 @@ function Shovels({ mayEdit }: { mayEdit: boolean }) {
 }
 
 function Links() {
-  const links = useFigures<Link[]>('federation-links')
+  const links = useRead('/federation-links', {})
   return (
     <Section title="Federation">
       <Problem error={links.error} />

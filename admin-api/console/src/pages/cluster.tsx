@@ -1,29 +1,13 @@
-import { useEffect, useState } from 'preact/hooks'
-import { type ClusterHealth, type Me, call, hasTag, useFigures } from '../data/api'
+import { useState } from 'preact/hooks'
+import { type ClusterHealth, type Me, change, hasTag, useOnce, useRead } from '../data/api'
 import { Concerns, HealthLine, Notices, clusterConcerns } from './concerns'
 import { Definitions } from './definitions'
 import { bytes, count, duration, plural } from '../format'
 import { Dialog, Form, Problem, Scrolling, Section, Table } from '../ui'
 import { link } from '../route'
 
-interface Node {
-  name: string
-  running: boolean
-  uptime?: number
-  mem_used?: number
-  mem_limit?: number
-  disk_free?: number
-  disk_free_limit?: number
-}
-
 type Member = ClusterHealth['nodes'][number]
 type Group = ClusterHealth['groups'][number]
-
-interface Outcome {
-  moves: { shard: number; from: number[]; to: number[] }[]
-  nodes_to_lose: number
-  may_stop: boolean
-}
 
 const CHANGES: Record<string, { title: string; text: string; submit: string }> = {
   draining: { title: 'Drain', submit: 'Drain', text: 'Other nodes take over what it leads. It keeps its replicas.' },
@@ -33,13 +17,9 @@ const CHANGES: Record<string, { title: string; text: string; submit: string }> =
 
 /** Says what a change of a node moves, before it does. */
 function NodeChange({ node, state, onClose }: { node: Member; state: string; onClose: () => void }) {
-  const [outcome, setOutcome] = useState<Outcome>()
-  const [error, setError] = useState<Error>()
-  const address = `quorate/v1/nodes/${node.id}/state`
+  const put = (plan: boolean) => change('put', '/quorate/v1/nodes/{node}/state', { path: { node: String(node.id) }, body: { state, plan } })
+  const { value: outcome, error } = useOnce(() => put(true))
   const { title, text, submit } = CHANGES[state]
-  useEffect(() => {
-    call<Outcome>('PUT', address, { state, plan: true }).then(setOutcome, setError)
-  }, [])
   return (
     <Dialog title={`${title} node ${node.id}?`} onClose={onClose}>
       <p>{text}</p>
@@ -51,21 +31,20 @@ function NodeChange({ node, state, onClose }: { node: Member; state: string; onC
           {state === 'draining' && (outcome.may_stop
             ? <p>As the cluster is now, the node can be stopped when it leads nothing.</p>
             : <p class="warning">Do not stop this node now: queues would have no majority without it.</p>)}
-          <Form action={async () => { await call('PUT', address, { state }); onClose() }} submit={submit} danger={state === 'leaving'} onCancel={onClose} />
+          <Form action={async () => { await put(false); onClose() }} submit={submit} danger={state === 'leaving'} onCancel={onClose} />
         </>
       )}
     </Dialog>
   )
 }
 
-function Leader({ group, onError, onDone }: { group: Group; onError: (error: Error | undefined) => void; onDone: () => void }) {
+function Leader({ group, onError }: { group: Group; onError: (error: Error | undefined) => void }) {
   const [wanted, setWanted] = useState<number>()
   const move = async (node: number) => {
     setWanted(node)
     onError(undefined)
-    await call('PUT', `quorate/v1/groups/${group.id}/leader`, { node }).catch(onError)
+    await change('put', '/quorate/v1/groups/{group}/leader', { path: { group: String(group.id) }, body: { node } }).catch(onError)
     setWanted(undefined)
-    onDone()
   }
   return (
     <select aria-label={`Leader of ${nameOf(group)}`} value={String(wanted ?? group.leader ?? '')} disabled={wanted !== undefined} onChange={(e) => move(Number(e.currentTarget.value))}>
@@ -91,7 +70,7 @@ function Replica({ group, node }: { group: Group; node: number }) {
 }
 
 /** The queues on the disks of which the nodes warn. */
-function FillingQueues({ disks = [] }: { disks: ClusterHealth['disks'] }) {
+function FillingQueues({ disks = [] }: { disks?: ClusterHealth['disks'] }) {
   const rows = disks.flatMap(({ node, seconds_until_full: seconds, queues }) => (seconds === undefined ? [] : queues.map((queue) => ({ node, seconds, ...queue }))))
   return rows.length === 0 ? null : (
     <Section title="Queues on filling disks">
@@ -113,15 +92,15 @@ function FillingQueues({ disks = [] }: { disks: ClusterHealth['disks'] }) {
 }
 
 export function Cluster({ me }: { me: Me }) {
-  const cluster = useFigures<ClusterHealth>('quorate/v1/cluster')
-  const nodes = useFigures<Node[]>('nodes')
-  const [change, setChange] = useState<{ node: Member; state: string }>()
+  const cluster = useRead('/quorate/v1/cluster', {})
+  const nodes = useRead('/nodes', {})
+  const [asked, setAsked] = useState<{ node: Member; state: string }>()
   const [error, setError] = useState<Error>()
   const figures = (name: string) => nodes.value?.find((node) => node.name === name)
   const mayChange = hasTag(me, 'administrator')
   const isSingle = cluster.value?.nodes.length === 1
   const button = (node: Member, state: string) => (
-    <button type="button" onClick={() => setChange({ node, state })}>{CHANGES[state].title} …<span class="hidden"> node {node.id}</span></button>
+    <button type="button" onClick={() => setAsked({ node, state })}>{CHANGES[state].title} …<span class="hidden"> node {node.id}</span></button>
   )
   return (
     <>
@@ -159,7 +138,7 @@ export function Cluster({ me }: { me: Me }) {
             {
               name: 'Leader',
               cell: (group) =>
-                mayChange && !isSingle ? <Leader group={group} onError={setError} onDone={cluster.refresh} />
+                mayChange && !isSingle ? <Leader group={group} onError={setError} />
                 : group.leader === undefined ? <strong class="warning">none</strong>
                 : `node ${group.leader}`,
             },
@@ -168,7 +147,7 @@ export function Cluster({ me }: { me: Me }) {
         /></Scrolling>
       </Section>
       {mayChange && <Definitions />}
-      {change && <NodeChange {...change} onClose={() => { setChange(undefined); cluster.refresh() }} />}
+      {asked && <NodeChange {...asked} onClose={() => setAsked(undefined)} />}
     </>
   )
 }

@@ -1,11 +1,14 @@
 import type { ComponentChildren } from 'preact'
-import { type ClusterHealth, SEVERITIES, type Severity } from '../data/api'
+import { type ClusterHealth, useFreshness } from '../data/api'
 import { plural } from '../format'
 import { link } from '../route'
 
+/** The most urgent comes first. */
+const SEVERITIES = ['critical', 'degraded', 'warning', 'info']
+
 /** Something that a person should look at. The nodes decide how severe it is. */
 export interface Concern {
-  severity: Severity
+  severity: string
   text: string
   href: string
   link: string
@@ -61,5 +64,8 @@ function sentence({ health, nodes, nodes_to_lose: spare }: ClusterHealth) {
   }
 }
 
-export const HealthLine = ({ cluster }: { cluster: ClusterHealth | undefined }) =>
-  cluster ? <p class={'health ' + cluster.health} role="status">{sentence(cluster)}</p> : null
+/** An old page must not say that the cluster works. */
+export function HealthLine({ cluster }: { cluster: ClusterHealth | undefined }) {
+  const { outage } = useFreshness()
+  return cluster && !outage ? <p class={'health ' + cluster.health} role="status">{sentence(cluster)}</p> : null
+}

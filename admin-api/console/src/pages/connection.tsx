@@ -1,21 +1,12 @@
 import { Fragment } from 'preact'
-import { type Rate, path, query, useFigures } from '../data/api'
+import { type Schema, useRead } from '../data/api'
 import { type Connection as Details, client } from './connections'
 import { ConnectionFlows } from './flows'
 import { bytes, count, moment, rate, settingText } from '../format'
 import { Problem, Section, Table } from '../ui'
-import { link } from '../route'
+import { link, query } from '../route'
 
-interface Channel {
-  number: number
-  confirm: boolean
-  transactional: boolean
-  prefetch_count: number
-  consumer_count: number
-  messages_unacknowledged: number
-  messages_unconfirmed: number
-  message_stats?: { publish_details?: Rate; deliver_get_details?: Rate }
-}
+type Channel = Schema<'Channel'>
 
 function facts(one: Details): [string, string][] {
   const { product, version, platform } = one.client_properties
@@ -35,8 +26,8 @@ function facts(one: Details): [string, string][] {
 }
 
 export function Connection({ name }: { name: string }) {
-  const connection = useFigures<Details>('connections/' + path(name))
-  const channels = useFigures<Channel[]>(`connections/${path(name)}/channels`)
+  const connection = useRead('/connections/{connection}', { path: { connection: name } })
+  const channels = useRead('/connections/{connection}/channels', { path: { connection: name } })
   const trail = <p class="trail"><a href={link('connections') + query({ filter: name })}>Connections</a></p>
   if (connection.error?.status === 404) {
     return <>{trail}<header><h1>{name}</h1></header><p class="empty">The connection is closed, or its node does not answer.</p></>

@@ -1,31 +1,10 @@
 import { useState } from 'preact/hooks'
-import { type Me, call, forEach, hasTag, path } from '../data/api'
+import { type Me, type Schema, change, forEach, hasTag } from '../data/api'
 import { bytes, count, duration, plural } from '../format'
 import { type Column, Dialog, Form, PagedTable, Text } from '../ui'
 import { link, setParameter, useRoute } from '../route'
 
-export interface Connection {
-  name: string
-  user: string
-  vhost: string
-  node: string
-  state: string
-  channels: number
-  /** The first of those that it consumes from. */
-  queues: string[]
-  queue_count: number
-  protocol: string
-  auth_mechanism: string
-  ssl: boolean
-  /** Of heartbeats, in seconds. */
-  timeout: number
-  peer_host: string
-  peer_port: number
-  connected_at: number
-  client_properties: Record<string, unknown>
-  recv_oct_details: { rate: number }
-  send_oct_details: { rate: number }
-}
+export type Connection = Schema<'Connection'>
 
 /** The name that the application has given its connection, or else its library. */
 export function client(connection: Connection) {
@@ -40,7 +19,7 @@ const nameOf = (connections: Connection[]) => (connections.length === 1 ? client
 function Closing({ connections, onClose }: { connections: Connection[]; onClose: (isDone: boolean) => void }) {
   const [reason, setReason] = useState('')
   const run = async () => {
-    await forEach(connections, client, (one) => call('DELETE', 'connections/' + path(one.name), undefined, reason ? { 'X-Reason': reason } : {}))
+    await forEach(connections, client, (one) => change('delete', '/connections/{connection}', { path: { connection: one.name }, headers: reason ? { 'X-Reason': reason } : {} }))
     onClose(true)
   }
   return (
@@ -61,7 +40,6 @@ export function Connections({ me }: { me: Me }) {
   /** Whose queues are shown. */
   const [asked, setAsked] = useState<Connection>()
   const [closed, setClosed] = useState<Connection[]>([])
-  const [version, setVersion] = useState(0)
   const [counts, setCounts] = useState<[number, number]>()
   const columns: Column<Connection>[] = [
     { name: 'Client', sort: 'client_properties.connection_name', cell: (one) => <a href={link('connections', one.name)} title={client(one)}>{client(one)}</a> },
@@ -93,7 +71,6 @@ export function Connections({ me }: { me: Me }) {
         setParameter('filter', '') // no other connection has this name
       }
       setSelection(new Map())
-      setVersion(version + 1)
     }
   }
   return (
@@ -112,7 +89,7 @@ export function Connections({ me }: { me: Me }) {
         </div>
       )}
       <PagedTable<Connection>
-        address="connections"
+        load={(read, paging) => read('/connections', { query: { filter, ...paging } })}
         filter={{ filter }}
         columns={columns}
         keyOf={(one) => one.name}
@@ -122,7 +99,6 @@ export function Connections({ me }: { me: Me }) {
         onSort={(value) => setParameter('sort', value)}
         selection={selection}
         onSelection={setSelection}
-        version={version}
         onCount={(filtered, total) => setCounts((old) => (old?.[0] === filtered ? old : [filtered, total]))}
       />
       {!hasTag(me, 'monitoring') && <p class="quiet">Only your own connections are listed.</p>}

@@ -1,17 +1,10 @@
 import { useState } from 'preact/hooks'
-import { call, download, query } from '../data/api'
+import { type Schema, change, download } from '../data/api'
 import { count, plural } from '../format'
-import { type Impact, Removals, isHarmful, makeChange } from './impact'
+import { Removals, isHarmful, makeChange } from './impact'
 import { Dialog, Form, Problem, Section, Table } from '../ui'
 
-interface Report {
-  counts: Record<string, { created: number; changed: number; unchanged: number; differing: number }>
-  changed: string[]
-  refused: string[]
-  warnings: string[]
-  omitted: string[]
-  impact?: Impact
-}
+type Report = Schema<'ImportReport'>
 
 interface File {
   name: string
@@ -50,8 +43,8 @@ function Plan({ file, onClose }: { file: File; onClose: () => void }) {
   const kinds = Object.entries(counts).filter(([, one]) => one.created + one.changed + one.unchanged + one.differing > 0)
   const total = kinds.reduce((sum, [, one]) => sum + one.created + one.changed, 0)
   const run = async () => {
-    const address = 'definitions' + query({ skip_refused: refused.length > 0 || undefined, 'offer-undo': true })
-    await makeChange(`${file.name} is imported${refused.length + omitted.length > 0 ? ' in part' : ''}.`, impact, async () => (await call<Report>('POST', address, file.text)).impact)
+    const query = { skip_refused: refused.length > 0, 'offer-undo': true }
+    await makeChange(`${file.name} is imported${refused.length + omitted.length > 0 ? ' in part' : ''}.`, impact, async () => (await change('post', '/definitions', { query, body: file.text })).impact)
     onClose()
   }
   return (
@@ -91,7 +84,7 @@ export function Definitions() {
     if (chosen) {
       try {
         const text = decode(new Uint8Array(await chosen.arrayBuffer()))
-        setFile({ name: chosen.name, text, report: await call<Report>('POST', 'definitions?dry_run=true', text) })
+        setFile({ name: chosen.name, text, report: await change('post', '/definitions', { query: { dry_run: true }, body: text }) })
       } catch (failure) {
         setError(failure as Error)
       }
@@ -109,7 +102,7 @@ export function Definitions() {
           Import a file{' '}
           <input type="file" accept=".json,application/json" onChange={(event) => { read(event.currentTarget.files?.[0]); event.currentTarget.value = '' }} />
         </label>
-        <button type="button" onClick={() => download('definitions', 'definitions.json').then(setWarning).catch(setError)}>Export</button>
+        <button type="button" onClick={() => download('/definitions', {}, 'definitions.json').then(setWarning).catch(setError)}>Export</button>
       </div>
       <Problem error={error} />
       <List title="About the export" texts={warning ? [warning] : []} />

@@ -1,16 +1,10 @@
 import { useState } from 'preact/hooks'
-import type { Rate } from '../data/api'
+import type { Schema } from '../data/api'
 import { plural, rate } from '../format'
 import { type Column, PagedTable } from '../ui'
 import { exchangeLink, link, setParameter, useRoute } from '../route'
 
-interface Exchange {
-  name: string
-  vhost: string
-  type: string
-  policy?: string
-  message_stats?: { publish_in_details?: Rate; publish_out_details?: Rate }
-}
+type Exchange = Schema<'Exchange'>
 
 const nameOf = (exchange: Exchange) => exchange.name || 'default exchange'
 
@@ -18,7 +12,6 @@ const COLUMNS: Column<Exchange>[] = [
   { name: 'Name', sort: 'name', cell: (one) => <a href={exchangeLink(one.vhost, one.name)} title={one.name}>{nameOf(one)}<small class="narrow">{one.vhost}</small></a> },
   { name: 'Virtual host', width: '18%', sort: 'vhost', wide: true, cell: (one) => one.vhost },
   { name: 'Type', width: '18%', sort: 'type', wide: true, cell: (one) => one.type },
-  { name: 'Policy', width: '14%', wide: true, cell: (one) => one.policy },
   { name: 'In', sort: 'message_stats.publish_in_details.rate', number: true, cell: (one) => rate(one.message_stats?.publish_in_details?.rate ?? 0) },
   { name: 'Routed', sort: 'message_stats.publish_out_details.rate', number: true, cell: (one) => rate(one.message_stats?.publish_out_details?.rate ?? 0) },
 ]
@@ -35,8 +28,8 @@ export function Exchanges() {
         <output>{found !== undefined && plural(found, 'exchange')}</output>
       </div>
       <PagedTable<Exchange>
-        address="exchanges"
-        filter={{ name: filter }}
+        load={(read, paging) => read('/exchanges', { query: { name: filter, ...paging } })}
+        filter={{ filter }}
         columns={COLUMNS}
         keyOf={(one) => link(one.vhost, one.name)}
         nameOf={nameOf}

@@ -1,29 +1,12 @@
 import { useEffect, useState } from 'preact/hooks'
-import { get, query } from '../data/api'
+import { type Item, type Schema, read } from '../data/api'
 import { moment } from '../format'
 import { Choice, Form, Problem, Section, Table, Text } from '../ui'
-import { link, setParameter, useRoute } from '../route'
+import { link, query, setParameter, useRoute } from '../route'
 
-interface Step {
-  time_ms: number
-  vhost: string
-  queue?: string
-  text: string
-}
-
-interface Story {
-  message_id: string
-  correlation_id: string
-  steps: Step[]
-  notes: string[]
-}
-
-interface Stories {
-  stories: Story[]
-  has_more: boolean
-  covered_since_ms?: number
-  gaps: string[]
-}
+type Story = Item<'Stories', 'stories'>
+type Step = Story['steps'][number]
+type Stories = Schema<'Stories'>
 
 const FIELDS: [string, string][] = [['id', 'Message id'], ['correlation-id', 'Correlation id'], ['routing-key', 'Routing key'], ['queue', 'Queue']]
 
@@ -73,8 +56,8 @@ export function Find() {
   const search = async () => {
     setFound(undefined)
     setError(undefined)
-    const until = age && Date.now() - Number(age) * 60_000
-    setFound(await get<Stories>(`quorate/v1/messages${query({ vhost, 'until-ms': until })}&${new URLSearchParams({ [by]: text })}`))
+    const until = age ? Date.now() - Number(age) * 60_000 : undefined
+    setFound(await read('/quorate/v1/messages', { query: { vhost: vhost || undefined, 'until-ms': until, [by]: text } }))
   }
   useEffect(() => {
     if (text) { // a link has brought the search along

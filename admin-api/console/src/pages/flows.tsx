@@ -1,39 +1,12 @@
-import { path, useFigures } from '../data/api'
+import { type Item, type Schema, useRead } from '../data/api'
 import { findLink } from './find'
 import { count, moment, rate } from '../format'
 import { type Column, Problem, Section, Table } from '../ui'
 import { link } from '../route'
 
-interface Client {
-  text: string
-  connection: string
-  channel: number
-  node: number
-}
-
-interface Flow {
-  /** Missing for the sum of the clients that are not named. */
-  client?: Client
-  /** Missing for deliveries. */
-  exchange?: string
-  /** Missing for all messages to the exchange. */
-  queue?: string
-  messages: number
-  per_second: number
-}
-
-interface Unroutable {
-  routing_key: string
-  client: Client
-  messages: number
-  time_ms: number
-}
-
-interface Uses {
-  flows: Flow[]
-  has_more: boolean
-  unroutable: Unroutable[]
-}
+type Client = Unroutable['client']
+type Flow = Item<'Uses', 'flows'>
+type Unroutable = Item<'Uses', 'unroutable'>
 
 const isPublished = (flow: Flow) => flow.queue === undefined
 const isRouted = (flow: Flow) => flow.exchange !== undefined && flow.queue !== undefined
@@ -62,9 +35,7 @@ function Flows({ title, flows, columns }: { title: string; flows?: Flow[]; colum
   )
 }
 
-/** Asks all nodes, and says which of them have not answered. */
-function useUses(subject: string) {
-  const { value, error } = useFigures<Uses>(`quorate/v1/${subject}/flows`)
+function withProblems({ value, error }: { value?: Schema<'Uses'>; error?: Error }) {
   const problems = (
     <>
       <Problem error={error} />
@@ -75,7 +46,7 @@ function useUses(subject: string) {
 }
 
 export function QueueFlows({ vhost, name }: { vhost: string; name: string }) {
-  const { uses, problems } = useUses('queues/' + path(vhost, name))
+  const { uses, problems } = withProblems(useRead('/quorate/v1/queues/{vhost}/{queue}/flows', { path: { vhost, queue: name } }))
   return (
     <>
       {problems}
@@ -87,7 +58,7 @@ export function QueueFlows({ vhost, name }: { vhost: string; name: string }) {
 }
 
 export function ExchangeFlows({ vhost, name }: { vhost: string; name: string }) {
-  const { uses, problems } = useUses('exchanges/' + path(vhost, name))
+  const { uses, problems } = withProblems(useRead('/quorate/v1/exchanges/{vhost}/{exchange}/flows', { path: { vhost, exchange: name } }))
   return (
     <>
       {problems}
@@ -111,7 +82,7 @@ export function ExchangeFlows({ vhost, name }: { vhost: string; name: string }) 
 }
 
 export function ConnectionFlows({ name }: { name: string }) {
-  const { uses, problems } = useUses('connections/' + path(name))
+  const { uses, problems } = withProblems(useRead('/quorate/v1/connections/{connection}/flows', { path: { connection: name } }))
   return (
     <>
       {problems}

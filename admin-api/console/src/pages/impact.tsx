@@ -1,39 +1,24 @@
-import { ApiError, call, forEach, path } from '../data/api'
+import { type Item, type Schema, ApiError, change, forEach, read } from '../data/api'
 import { count } from '../format'
 import { type Entry, TRASH, restore } from './trash'
 import { offerReversal } from './undo'
 
 /** A policy as it was before a change. */
-interface FormerPolicy {
-  vhost: string
-  name: string
-  operator: boolean
-  missing: boolean
-  pattern: string
-  applies_to: string
-  priority: number
-  definition?: Record<string, unknown>
-}
+type FormerPolicy = Item<'ChangeImpact', 'former_policies'>
 
 /** What a change of policies removes from queues. */
-export interface Impact {
-  text: string
-  removals: { vhost: string; queue: string; text: string; fate: string; obstacle: string; cause: string; entry: string }[]
-  omitted_removals: number
-  former_policies: FormerPolicy[]
-}
+export type Impact = Schema<'ChangeImpact'>
 
 const MAX_SHOWN = 20
 
 export const isHarmful = (impact?: Impact): impact is Impact => impact !== undefined && impact.removals.length > 0
 
-export const policyAddress = (vhost: string, name: string, isOperator = false) => `quorate/v1/${isOperator ? 'operator-policies' : 'policies'}/${path(vhost, name)}`
-
 /** Sets a policy as it was, or deletes one that was new. */
-async function restorePolicy({ vhost, name, operator, missing, pattern, applies_to, priority, definition }: FormerPolicy) {
-  const address = policyAddress(vhost, name, operator)
+async function restorePolicy({ vhost, name, operator, missing, pattern, applies_to, priority, definition = {} }: FormerPolicy) {
+  const route = operator ? '/quorate/v1/operator-policies/{vhost}/{policy}' : '/quorate/v1/policies/{vhost}/{policy}'
+  const path = { vhost, policy: name }
   try {
-    await (missing ? call('DELETE', address) : call('PUT', address, { pattern, 'apply-to': applies_to, priority, definition }))
+    await (missing ? change('delete', route, { path }) : change('put', route, { path, body: { pattern, 'apply-to': applies_to, priority, definition } }))
   } catch (error) {
     // an earlier attempt may have deleted it
     if (!(missing && error instanceof ApiError && error.status === 404)) {
@@ -42,16 +27,16 @@ async function restorePolicy({ vhost, name, operator, missing, pattern, applies_
   }
 }
 
-const entries = async () => (await call<{ entries: Entry[] }>('GET', TRASH)).entries
+const entries = async () => (await read(TRASH, {})).entries
 
 /**
  * Makes a change, and offers to undo it if it removes messages. Some of them reach the trash later, so Undo takes the entries that have grown since.
  *
  * @param plan what the user has agreed to
  */
-export async function makeChange(done: string, plan: Impact | undefined, change: () => Promise<Impact | undefined>) {
+export async function makeChange(done: string, plan: Impact | undefined, make: () => Promise<Impact | undefined>) {
   const before = isHarmful(plan) ? new Map((await entries()).map((one) => [one.id, one.messages])) : undefined
-  const impact = await change()
+  const impact = await make()
   if (!isHarmful(impact)) {
     return
   }

@@ -1,34 +1,12 @@
 import { useState } from 'preact/hooks'
-import { type Page, type Severity, path, query, useFigures } from '../data/api'
+import { type Item, type Schema, useRead, useVhosts } from '../data/api'
 import { type Arrow, type Box, Drawing } from './drawing'
 import { count, plural, rate } from '../format'
 import { Choice, Problem, Scrolling, Text } from '../ui'
-import { exchangeLink, link, mapLink, useRoute } from '../route'
+import { exchangeLink, link, mapLink, query, useRoute } from '../route'
 
-interface Place {
-  id: string
-  kind: 'publisher' | 'exchange' | 'queue' | 'bridge' | 'remote' | 'consumer'
-  name: string
-  detail: string
-  count?: number
-  connection?: string
-  severity?: Severity
-  hidden_neighbours: number
-}
-
-interface Route {
-  from: string
-  to: string
-  kind: string
-  keys: string[]
-  per_second?: number
-}
-
-interface Reply {
-  places: Place[]
-  routes: Route[]
-  hidden_places: number
-}
+type Place = Item<'FlowMap', 'places'>
+type Route = Item<'FlowMap', 'routes'>
 
 const ROUTE_NAMES: Record<string, string> = { dead_letter: 'dead letters', alternate: 'unroutable' }
 
@@ -73,7 +51,7 @@ const arrowOf = (route: Route): Arrow => ({
   figure: route.per_second === undefined ? '' : rate(route.per_second),
 })
 
-function boxOf(vhost: string, map: Reply, place: Place, centre: string): Box {
+function boxOf(vhost: string, map: Schema<'FlowMap'>, place: Place, centre: string): Box {
   const title = titleOf(place)
   const lines = linesOf(place)
   const targets = map.routes.filter((route) => route.from === place.id).map((route) => titleOf(map.places.find((other) => other.id === route.to)!))
@@ -97,14 +75,14 @@ function boxOf(vhost: string, map: Reply, place: Place, centre: string): Box {
 /** How messages flow through a virtual host, or around one of its queues or exchanges. */
 export function FlowMap() {
   const { parameters } = useRoute()
-  const vhosts = (useFigures<{ name: string }[]>('vhosts?columns=name', 60_000).value ?? []).map((one) => one.name)
+  const vhosts = useVhosts()
   // the first virtual host is often the empty "/"
-  const someQueues = useFigures<Page<{ vhost: string }>>(parameters.has('vhost') ? null : 'queues?page=1&page_size=1&columns=vhost', 60_000)
+  const someQueues = useRead('/queues', parameters.has('vhost') ? null : { query: { page: 1, page_size: 1, columns: 'vhost' } }, { everyMs: 60_000 })
   const vhost = parameters.get('vhost') ?? (someQueues.value || someQueues.error ? (someQueues.value?.items[0]?.vhost ?? vhosts[0]) : '')
   const kind = ['queue', 'exchange'].find((one) => parameters.has(one))
   const name = kind && parameters.get(kind)!.replace(/^amq\.default$/, '')
   const [wanted, setWanted] = useState('')
-  const { value: map, error } = useFigures<Reply>(vhost ? `quorate/v1/vhosts/${path(vhost)}/map` + (kind ? `?${kind}=${path(name!)}` : '') : null)
+  const { value: map, error } = useRead('/quorate/v1/vhosts/{vhost}/map', vhost ? { path: { vhost }, query: kind ? { [kind]: name } : {} } : null)
   const go = (event: Event) => {
     event.preventDefault()
     location.hash = mapLink(vhost, 'queue', wanted)

@@ -1,32 +1,17 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { TYPING_MS, call, get, path, query, repeat, save } from '../data/api'
+import { type Item, type Parts, type Schema, change, read, save, useLoad, useRead } from '../data/api'
 import { bytes, count, duration, moment, plural, settingText } from '../format'
-import { Choice, Form, Lines, Problem, Text } from '../ui'
+import { Form, Lines, Problem } from '../ui'
 import { type Chosen, MAX_CHOSEN, Selection } from './repair'
-import { link } from '../route'
+import { link, query } from '../route'
 
-export interface Message {
-  position: number
-  /** In a stream; the time is in milliseconds. */
-  offset?: number
-  appended_at?: number
-  state: string
-  node?: string
-  consumer?: string
-  unacked_ms?: number
-  redelivered: boolean
-  delivery_count: number
-  exchange: string
-  routing_key: string
-  properties: Record<string, unknown>
-  payload: string
-  payload_encoding: string
-  payload_bytes: number
-}
+export type Message = Item<'Messages', 'messages'>
 
 /** AMQP counts seconds, but many publishers write milliseconds. */
 const sentAt = (timestamp: number) => moment(timestamp > 1e11 ? timestamp / 1000 : timestamp)
+
+const MESSAGES = '/quorate/v1/queues/{vhost}/{queue}/messages'
 
 const PAGE = 50
 const SEARCH_PAGE = 500
@@ -86,17 +71,14 @@ function pretty(text: string) {
 
 /** The client that has an unacknowledged message: of a basic.get, only its node is known. */
 function Holder({ vhost, queue, message }: { vhost: string; queue: string; message: Message }) {
-  const [client, setClient] = useState<{ connection_name: string; user_provided_name?: string; user: string; peer_host: string; peer_port: number }>()
-  useEffect(() => {
-    get<{ id: string; channel_details: typeof client }[]>(`consumers/${path(vhost)}${query({ queue, columns: 'id,channel_details' })}`)
-      .then((consumers) => setClient(consumers.find((one) => one.id === message.consumer)?.channel_details), () => setClient(undefined))
-  }, [message.consumer])
+  const consumers = useRead('/consumers/{vhost}', { path: { vhost }, query: { queue, columns: 'id,channel_details' } }, { everyMs: false }).value
+  const client = consumers?.find((one) => one.id === message.consumer)?.channel_details
   return (
     <>
       <dt>With</dt>
       <dd>
         {client
-          ? <><a href={`${link('connections')}${query({ filter: client.connection_name })}`}>{client.user_provided_name ?? client.user}</a> ({client.peer_host}:{client.peer_port})</>
+          ? <><a href={`${link('connections')}${query({ filter: client.connection_name })}`}>{settingText(client.user_provided_name ?? client.user)}</a> ({client.peer_host}:{client.peer_port})</>
           : `a client of ${message.node}`}
         , for {duration(message.unacked_ms! / 1000)}
       </dd>
@@ -166,7 +148,7 @@ function Transformation({ message, queueSteps, onWhole }: { message: Message; qu
     setTransformed(undefined)
     const { exchange, routing_key, properties } = message
     const { payload, payload_encoding } = isCut(message) ? await onWhole() : message
-    const reply = await call<Partial<Message>>('POST', 'quorate/v1/transform', { steps, exchange, routing_key, properties, payload, payload_encoding })
+    const reply = await change('post', '/quorate/v1/transform', { body: { steps, exchange, routing_key, properties, payload, payload_encoding } })
     setTransformed({ ...message, ...reply })
     return 'Consumers receive:'
   }
@@ -240,12 +222,7 @@ function Row({ vhost, queue, listed, queueSteps, read }: { vhost: string; queue:
 const contains = (message: Message, text: string) =>
   [message.payload_encoding === 'string' ? message.payload : '', message.routing_key, JSON.stringify(message.properties)].some((one) => one.toLowerCase().includes(text))
 
-interface MessagePage {
-  /** In the order in which they were read. */
-  messages: Message[]
-  /** Where to read on; without it, these are the last ones. */
-  next?: number
-}
+type MessagePage = Schema<'Messages'>
 
 /** A live list with the newest messages on top. Those that have left the queue stay in it. */
 function follow(known: Message[], newest: MessagePage, isWanted: (message: Message) => boolean) {
@@ -261,7 +238,7 @@ function follow(known: Message[], newest: MessagePage, isWanted: (message: Messa
  * @param steps the transformation of the queue; empty without one
  * @param total the messages in the queue, if that is known
  */
-export function Messages({ vhost, queue, steps, total = 0, isStream, onChanged }: { vhost: string; queue: string; steps: string; total?: number; isStream: boolean; onChanged: () => void }) {
+export function Messages({ vhost, queue, steps, total = 0, isStream }: { vhost: string; queue: string; steps: string; total?: number; isStream: boolean }) {
   const [from, setFrom] = useState('front')
   const [place, setPlace] = useState('')
   const [text, setText] = useState('')
@@ -278,8 +255,7 @@ export function Messages({ vhost, queue, steps, total = 0, isStream, onChanged }
   const isWanted = (message: Message) => !wanted || contains(message, wanted)
   const size = wanted ? SEARCH_PAGE : PAGE
 
-  const read = (options: Record<string, string | number | boolean | undefined>) =>
-    get<MessagePage>(`quorate/v1/queues/${path(vhost, queue)}/messages` + query(options))
+  const readPage = (query: Parts<typeof MESSAGES>['query']) => read(MESSAGES, { path: { vhost, queue }, query })
 
   /** Reads on until there is a page of messages with the text, or none is left. */
   const more = async (begin: number | undefined, known: Message[]) => {
@@ -291,7 +267,7 @@ export function Messages({ vhost, queue, steps, total = 0, isStream, onChanged }
     setError(undefined)
     try {
       do {
-        const page = await read({ position, from: position === undefined ? place.trim() : undefined, backwards: from === 'end' || undefined, count: size })
+        const page = await readPage({ position, from: position === undefined ? place.trim() : undefined, backwards: from === 'end' || undefined, count: size })
         if (mine !== run.current) {
           return
         }
@@ -312,27 +288,21 @@ export function Messages({ vhost, queue, steps, total = 0, isStream, onChanged }
     }
   }
 
-  const readNewest = async (isOver: () => boolean) => {
-    try {
-      const newest = await read({ backwards: true, count: size })
-      if (!isOver()) {
-        setMessages((known) => follow(known, newest, isWanted))
-        setNext(newest.next)
-        setSearched(newest.messages.length)
-        setError(undefined)
-      }
-    } catch (failure) {
-      isOver() || setError(failure as Error)
-    }
-    isOver() || setState('done')
-  }
+  const { error: liveError } = useLoad(isLive ? ['newest', vhost, queue, wanted] : null, async (read) => {
+    const newest = await read(MESSAGES, { path: { vhost, queue }, query: { backwards: true, count: size } })
+    setMessages((known) => follow(known, newest, isWanted))
+    setNext(newest.next)
+    setSearched(newest.messages.length)
+    setState('done')
+    return newest
+  }, { everyMs: LIVE_MS })
 
   useEffect(() => {
-    const delayMs = text || place ? 2 * TYPING_MS : 0
+    const delayMs = text || place ? 300 : 0
     if (isLive) {
       setMessages([])
       setState('busy')
-      return repeat(readNewest, LIVE_MS, delayMs).end
+      return
     }
     const timer = setTimeout(() => more(undefined, []), delayMs)
     return () => {
@@ -349,10 +319,7 @@ export function Messages({ vhost, queue, steps, total = 0, isStream, onChanged }
     const others = [...(chosen === 'all' ? waiting : chosen)].filter((one) => one !== position)
     setChosen(new Set((isOn ? [...others, position] : others).slice(0, MAX_CHOSEN)))
   }
-  const changed = () => {
-    setVersion(version + 1)
-    onChanged()
-  }
+  const changed = () => setVersion(version + 1)
 
   const live = (isOn: boolean) => {
     setLive(isOn)
@@ -379,7 +346,7 @@ export function Messages({ vhost, queue, steps, total = 0, isStream, onChanged }
         </output>
         {state === 'busy' && wanted && !isLive && <button type="button" onClick={() => { run.current++; setState('done') }}>Stop</button>}
       </div>
-      <Problem error={error} />
+      <Problem error={error ?? liveError} />
       <div class="messages">
         {!isStream && waiting.length > 0 && (
           <label class="check">
@@ -389,7 +356,7 @@ export function Messages({ vhost, queue, steps, total = 0, isStream, onChanged }
         {messages.map((message) => (
           <div key={message.position} class="choosable">
             {!isStream && <input type="checkbox" aria-label={`Select message ${message.position}`} disabled={message.state !== 'ready' && message.state !== 'delayed'} checked={isChosen(message.position)} onChange={(e) => choose(message.position, e.currentTarget.checked)} />}
-            <Row vhost={vhost} queue={queue} listed={message} queueSteps={steps} read={async (position, bodyBytes) => (await read({ position, count: 1, body_bytes: bodyBytes })).messages[0]} />
+            <Row vhost={vhost} queue={queue} listed={message} queueSteps={steps} read={async (position, bodyBytes) => (await readPage({ position, count: 1, body_bytes: bodyBytes })).messages[0]} />
           </div>
         ))}
       </div>
@@ -402,35 +369,5 @@ export function Messages({ vhost, queue, steps, total = 0, isStream, onChanged }
           : 'Reading leaves messages in the queue as they are: consumers do not notice.'}
       </p>
     </>
-  )
-}
-
-/** Publishes a message as the user, with its permissions. */
-export function Publish({ vhost, exchange, routingKey }: { vhost: string; exchange: string; routingKey: string }) {
-  const [payload, setPayload] = useState('')
-  const [headers, setHeaders] = useState('')
-  const [type, setType] = useState('application/json')
-  const send = async () => {
-    let parsed: unknown
-    try {
-      parsed = headers.trim() ? JSON.parse(headers) : undefined
-    } catch {
-      throw new Error('Invalid headers: expected an object in JSON, such as {"region": "eu"}.')
-    }
-    const properties = { delivery_mode: 2, content_type: type, ...(parsed ? { headers: parsed } : {}) }
-    const reply = await call<{ routed: boolean }>('POST', `exchanges/${path(vhost, exchange || 'amq.default')}/publish`, { routing_key: routingKey, payload, payload_encoding: 'string', properties })
-    if (!reply.routed) {
-      throw new Error('No queue takes the message.')
-    }
-    return 'Stored'
-  }
-  return (
-    <Form action={send} submit="Publish">
-      <Lines label="Body" value={payload} onValue={setPayload} rows={3} />
-      <div class="row">
-        <Choice label="Content type" value={type} onValue={setType} options={['application/json', 'text/plain', 'application/octet-stream']} />
-        <Text label="Headers" value={headers} onValue={setHeaders} placeholder='{"region": "eu"}' />
-      </div>
-    </Form>
   )
 }

@@ -1,47 +1,12 @@
 import { count, ifKnown, moment } from '../format'
-import { useFigures } from '../data/api'
+import { type Item, type Schema, useRead } from '../data/api'
 import { Figure, Problem, Section, Table } from '../ui'
 import { nameOf } from './queues'
 import { link } from '../route'
 
-interface Side {
-  messages?: number
-  consumers?: number
-  connections?: number
-}
-
-interface MovingQueue {
-  vhost: string
-  name: string
-  direction: string
-  moved?: number
-  rabbitmq: Side
-  quorate: Side
-  problem?: string
-}
-
-interface Tally {
-  vhost: string
-  name: string
-  taken: number
-  stored: number
-  returned: number
-  left: number
-  dropped: number
-}
-
-interface Status {
-  source: string
-  phase: string
-  started_at: number
-  read_at: number
-  problems: string[]
-  rabbitmq: Side
-  quorate: Side
-  queues: MovingQueue[]
-  clients: string[]
-  account: Tally[]
-}
+type Side = Schema<'Migration'>['rabbitmq']
+type MovingQueue = Item<'Migration', 'queues'>
+type Tally = Item<'Migration', 'account'>
 
 const DIRECTIONS: Record<string, string> = { pull: 'to here', push: 'to RabbitMQ', rest: 'stay' }
 
@@ -57,14 +22,13 @@ const both = (side: Side) => `${ifKnown(side.messages)} / ${ifKnown(side.consume
 
 /** What is still at RabbitMQ, and what is here. Shows nothing without a migration. */
 export function Migration() {
-  const { value, error } = useFigures<Status>('migration')
-  if (!value || error?.status === 404) {
+  const { value, error } = useRead('/migration', {})
+  if (!value) {
     return error?.status === 404 ? null : <Problem error={error} />
   }
   const left = (name: string, key: keyof Side) => <Figure name={`${name} at RabbitMQ`} value={ifKnown(value.rabbitmq[key])} note={`${ifKnown(value.quorate[key])} here`} />
   return (
     <Section title="Migration">
-      <Problem error={error} />
       <p class={'health ' + (value.problems.length > 0 ? 'degraded' : 'ok')}>
         From {value.source}, since {moment(value.started_at / 1000)}. {PHASES[value.phase] ?? value.phase}
       </p>

@@ -1,4 +1,4 @@
-import { type ClusterHealth, type Me, type Overview as Totals, type Page, type Queue, hasTag, query, useFigures } from '../data/api'
+import { type Me, hasTag, useRead } from '../data/api'
 import { Concerns, HealthLine, Notices, clusterConcerns, worstFirst } from './concerns'
 import { count, ifKnown, rate } from '../format'
 import { Chart, Figure, Problem, Section, rateRows, rows, useRange } from '../ui'
@@ -6,17 +6,17 @@ import { FindQueue, nameOf } from './queues'
 import { link } from '../route'
 
 /** Of many queues, the nodes look at the busiest and the longest ones. */
-const WITH_PROBLEM = 'queues' + query({ busiest: true, filter: 'problem:yes', page: 1, page_size: 50, sort: 'messages', sort_reverse: true, columns: 'name,vhost,problem,problem_severity' })
+const WITH_PROBLEM = { busiest: true, filter: 'problem:yes', page: 1, page_size: 50, sort: 'messages', sort_reverse: true, columns: 'name,vhost,problem,problem_severity' }
 
 export function Overview({ me }: { me: Me }) {
   const range = useRange()
   // others see only their virtual hosts: no rates, no connections of others, and totals that the nodes have to sum up for them
   const seesAll = hasTag(me, 'monitoring')
-  const totals = useFigures<Totals>('overview' + query(seesAll ? range.parameters : {}), seesAll ? 5000 : 30_000, 'overview')
-  const cluster = useFigures<ClusterHealth>(seesAll ? 'quorate/v1/cluster' : null)
-  const troubled = useFigures<Page<Queue>>(WITH_PROBLEM, 15_000)
-  const messages = totals.value?.message_stats as Record<string, any>
-  const queueTotals = totals.value?.queue_totals as Record<string, any>
+  const totals = useRead('/overview', { query: seesAll ? range.parameters : {} }, { everyMs: seesAll ? 5000 : 30_000, subject: 'overview' })
+  const cluster = useRead('/quorate/v1/cluster', seesAll ? {} : null)
+  const troubled = useRead('/queues', { query: WITH_PROBLEM }, { everyMs: 15_000 })
+  const messages = totals.value?.message_stats
+  const queueTotals = totals.value?.queue_totals
   const published = messages?.publish_details?.rate
   const delivered = messages?.deliver_get_details?.rate
   const ofQueues = (troubled.value?.items ?? []).map((queue) => ({ severity: queue.problem_severity ?? 'warning', text: queue.problem, href: link('queues', queue.vhost, queue.name), link: nameOf(queue) }))

@@ -1,24 +1,18 @@
-import { useEffect, useState } from 'preact/hooks'
-import { type Me, call, hasTag, path, query, useFigures } from '../data/api'
+import { useState } from 'preact/hooks'
+import { type Me, type Schema, change, hasTag, useOnce, useRead, useVhosts } from '../data/api'
 import { parseSettings, plural, settingLines, settingText } from '../format'
-import { type Impact, Removals, isHarmful, makeChange, policyAddress } from './impact'
+import { type Impact, Removals, isHarmful, makeChange } from './impact'
 import { Choice, Dialog, Form, Lines, Problem, Table, Text } from '../ui'
 
-interface Policy {
-  vhost: string
-  name: string
-  pattern: string
-  'apply-to': string
-  priority: number
-  definition: Record<string, unknown>
-}
+type Policy = Schema<'Policy'>
+
+const POLICY = '/quorate/v1/policies/{vhost}/{policy}'
 
 const KINDS: [string, string][] = [['all', 'queues and exchanges'], ['queues', 'queues'], ['exchanges', 'exchanges'], ['classic_queues', 'classic queues'], ['quorum_queues', 'quorum queues'], ['streams', 'streams']]
 
 /** The queues that a policy applies to. */
 function Matches({ vhost, pattern, appliesTo }: { vhost: string; pattern: string; appliesTo: string }) {
-  const address = `quorate/v1/policies/${path(vhost)}/matches` + query({ pattern, 'apply-to': appliesTo })
-  const { value, error } = useFigures<{ queues: string[]; queue_count: number }>(address, 5000, 'matches')
+  const { value, error } = useRead('/quorate/v1/policies/{vhost}/matches', { path: { vhost }, query: { pattern, 'apply-to': appliesTo } }, { subject: 'matches' })
   return (
     <span class="matches" aria-live="polite">
       {error ? <span class="problem">{error.message}</span> : value ? (
@@ -41,7 +35,7 @@ function Editor({ policy, vhosts, onClose }: { policy?: Policy; vhosts: string[]
   const [settings, setSettings] = useState(settingLines(policy?.definition ?? {}))
   const [plan, setPlan] = useState<Impact>()
   const put = (isPlan: boolean) =>
-    call<Impact>('PUT', policyAddress(vhost, name) + query({ dry_run: isPlan || undefined }), { pattern, 'apply-to': applyTo, priority: Number(priority), definition: parseSettings(settings) })
+    change('put', POLICY, { path: { vhost, policy: name }, query: { dry_run: isPlan }, body: { pattern, 'apply-to': applyTo, priority: Number(priority), definition: parseSettings(settings) } })
   const apply = async () => {
     await makeChange(`The policy ${name} is saved.`, plan, () => put(false))
     onClose()
@@ -74,14 +68,10 @@ function Editor({ policy, vhosts, onClose }: { policy?: Policy; vhosts: string[]
 }
 
 function Deletion({ policy, onClose }: { policy: Policy; onClose: () => void }) {
-  const address = policyAddress(policy.vhost, policy.name)
-  const [plan, setPlan] = useState<Impact>()
-  const [error, setError] = useState<Error>()
-  useEffect(() => {
-    call<Impact>('DELETE', address + query({ dry_run: true })).then(setPlan, setError)
-  }, [])
+  const remove = (isPlan: boolean) => change('delete', POLICY, { path: { vhost: policy.vhost, policy: policy.name }, query: { dry_run: isPlan } })
+  const { value: plan, error } = useOnce(() => remove(true))
   const run = async () => {
-    await makeChange(`The policy ${policy.name} is deleted.`, plan, () => call<Impact>('DELETE', address))
+    await makeChange(`The policy ${policy.name} is deleted.`, plan, () => remove(false))
     onClose()
   }
   return (
@@ -96,14 +86,13 @@ function Deletion({ policy, onClose }: { policy: Policy; onClose: () => void }) 
 
 export function Policies({ me }: { me: Me }) {
   const mayEdit = hasTag(me, 'policymaker')
-  const policies = useFigures<Policy[]>(mayEdit ? 'policies' : null, 15_000)
-  const vhosts = (useFigures<{ name: string }[]>('vhosts?columns=name', 60_000).value ?? []).map((one) => one.name)
+  const policies = useRead('/policies', mayEdit ? {} : null, { everyMs: 15_000 })
+  const vhosts = useVhosts()
   const [edited, setEdited] = useState<Policy | 'new'>()
   const [removed, setRemoved] = useState<Policy>()
   const close = () => {
     setEdited(undefined)
     setRemoved(undefined)
-    policies.refresh()
   }
   return (
     <>

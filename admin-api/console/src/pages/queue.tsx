@@ -1,39 +1,21 @@
 import { useState } from 'preact/hooks'
-import { type Me, type Queue as QueueFigures, call, hasTag, path, query, useFigures } from '../data/api'
+import { type Me, type Schema, change, hasTag, useRead } from '../data/api'
 import { Move } from './bridges'
 import { QueueFlows } from './flows'
 import { bytes, count, duration, rate, settingText, ifKnown } from '../format'
-import { Messages, Publish } from './messages'
+import { Messages } from './messages'
+import { Publish } from './publish'
 import { Chart, Choice, Figure, Form, Problem, Question, Section, Table, Text, rateRows, rows, trend, useRange } from '../ui'
 import { Removal } from './queues'
-import { TimeInQueue } from './repair'
+import { TimeInQueue } from './time-in-queue'
 import { link, mapLink } from '../route'
 import { NamedConsumers, StreamFigures, lag } from './stream'
 
-interface Consumer {
-  id: string
-  consumer_tag: string
-  ack_required: boolean
-  exclusive: boolean
-  prefetch_count: number
-  messages_unacknowledged: number
-  oldest_unacknowledged_ms?: number
-  /** In a stream, the offset that it gets next. */
-  arguments: { 'x-stream-offset-now'?: number }
-  channel_details: { number: number; connection_name: string; user_provided_name?: string; peer_host: string; user: string }
-}
-
-export interface Binding {
-  source: string
-  destination: string
-  destination_type: string
-  routing_key: string
-  arguments: Record<string, unknown>
-  properties_key: string
-}
+type Consumer = Schema<'Consumer'>
+export type Binding = Schema<'Binding'>
 
 /** The arguments and policies of a queue as a list: which one decides is said by its origin. */
-function settings(queue: QueueFigures) {
+function settings(queue: Schema<'Queue'>) {
   const declared = Object.entries(queue.arguments).map(([key, value]) => ({ key, value, origin: 'argument' }))
   const names = [queue.policy, queue.operator_policy].filter(Boolean).join(' and ')
   const byPolicy = Object.entries(queue.effective_policy_definition).map(([key, value]) => ({ key, value, origin: `policy ${names}` }))
@@ -41,9 +23,9 @@ function settings(queue: QueueFigures) {
 }
 
 /** The steps that change messages for consumers: an argument comes before a policy. */
-const transformation = (queue?: QueueFigures) => String(queue?.arguments['x-transform'] ?? queue?.effective_policy_definition.transform ?? '')
+const transformation = (queue?: Schema<'Queue'>) => String(queue?.arguments['x-transform'] ?? queue?.effective_policy_definition.transform ?? '')
 
-type Removed = NonNullable<QueueFigures['dropped']>
+type Removed = NonNullable<Schema<'Queue'>['dropped']>
 
 const REASONS: [keyof Removed, string][] = [
   ['expired', 'expired'],
@@ -60,21 +42,17 @@ function Dropped({ dropped }: { dropped: Removed }) {
 }
 
 function Bindings({ vhost, name }: { vhost: string; name: string }) {
-  const bindings = useFigures<Binding[]>(`queues/${path(vhost, name)}/bindings`, 15_000)
-  const exchanges = useFigures<{ name: string }[]>(`exchanges/${path(vhost)}?columns=name`, 60_000)
+  const bindings = useRead('/queues/{vhost}/{queue}/bindings', { path: { vhost, queue: name } }, { everyMs: 15_000 })
+  const exchanges = useRead('/exchanges/{vhost}', { path: { vhost }, query: { columns: 'name' } }, { everyMs: 60_000 })
   const [exchange, setExchange] = useState('amq.topic')
   const [key, setKey] = useState('')
   const bind = async () => {
-    await call('POST', `bindings/${path(vhost)}/e/${path(exchange)}/q/${path(name)}`, { routing_key: key })
+    await change('post', '/bindings/{vhost}/e/{source}/{kind}/{destination}', { path: { vhost, source: exchange, kind: 'q', destination: name }, body: { routing_key: key } })
     setKey('')
-    bindings.refresh()
   }
   const [removed, setRemoved] = useState<Binding>()
-  const unbind = (binding: Binding) => call('DELETE', `bindings/${path(vhost)}/e/${path(binding.source)}/q/${path(name, binding.properties_key)}`)
-  const close = () => {
-    setRemoved(undefined)
-    bindings.refresh()
-  }
+  const unbind = (binding: Binding) => change('delete', '/bindings/{vhost}/e/{source}/{kind}/{destination}/{key}', { path: { vhost, source: binding.source, kind: 'q', destination: name, key: binding.properties_key } })
+  const close = () => setRemoved(undefined)
   return (
     <Section title="Bindings">
       <Problem error={bindings.error} />
@@ -107,9 +85,10 @@ function Bindings({ vhost, name }: { vhost: string; name: string }) {
 
 export function Queue({ vhost, name, view, me }: { vhost: string; name: string; view?: string; me: Me }) {
   const range = useRange()
-  const queue = useFigures<QueueFigures>('queues/' + path(vhost, name) + query(view ? {} : range.parameters), 5000, path(vhost, name))
+  const path = { vhost, queue: name }
+  const queue = useRead('/queues/{vhost}/{queue}', { path, query: view ? {} : range.parameters }, { subject: link(vhost, name) })
   const value = queue.value
-  const consumers = useFigures<Consumer[]>(view ? null : `consumers/${path(vhost)}${query({ queue: name })}`)
+  const consumers = useRead('/consumers/{vhost}', view ? null : { path: { vhost }, query: { queue: name } })
   const [dialog, setDialog] = useState<'purge' | 'delete' | 'move'>()
   const isStream = value?.type === 'stream'
   const stats = value?.message_stats
@@ -118,11 +97,10 @@ export function Queue({ vhost, name, view, me }: { vhost: string; name: string; 
       location.hash = '#/queues'
     }
     setDialog(undefined)
-    queue.refresh()
   }
   const isPaused = value?.state === 'paused'
   const [error, setError] = useState<Error>()
-  const pause = () => call('PUT', `queues/${path(vhost, name)}/${isPaused ? 'resume' : 'pause'}`).then(() => setError(undefined), setError).then(queue.refresh)
+  const pause = () => change('put', `/queues/{vhost}/{queue}/${isPaused ? 'resume' : 'pause'}`, { path }).then(() => setError(undefined), setError)
   const tabs: [string | undefined, string][] = [[undefined, 'State'], ['messages', 'Messages'], ['clients', 'Clients']]
   return (
     <>
@@ -146,8 +124,8 @@ export function Queue({ vhost, name, view, me }: { vhost: string; name: string; 
           <Figure name="Ready" value={ifKnown(value.messages_ready)} note={trend(value.messages_ready, value.messages_ready_details?.rate)} />
           <Figure name="Unacknowledged" value={ifKnown(value.messages_unacknowledged)} />
           <Figure name="Oldest" value={value.oldest_message_seconds === undefined ? '–' : duration(value.oldest_message_seconds)} />
-          <Figure name="In" value={ifKnown(stats?.publish_details.rate, rate)} />
-          <Figure name="Out" value={ifKnown(stats?.deliver_get_details.rate, rate)} />
+          <Figure name="In" value={ifKnown(stats?.publish_details?.rate, rate)} />
+          <Figure name="Out" value={ifKnown(stats?.deliver_get_details?.rate, rate)} />
           <Figure name="Consumers" value={ifKnown(value.consumers)} />
           <Figure name="Size" value={ifKnown(value.message_bytes, bytes)} />
           {value.dropped && <Dropped dropped={value.dropped} />}
@@ -160,7 +138,7 @@ export function Queue({ vhost, name, view, me }: { vhost: string; name: string; 
         ))}
       </ul>
       {view && isPaused && <p class="health degraded">The queue is paused.</p>}
-      {view === 'messages' && <Messages key={path(vhost, name)} onChanged={queue.refresh} vhost={vhost} queue={name} steps={transformation(value)} total={value?.messages} isStream={isStream} />}
+      {view === 'messages' && <Messages vhost={vhost} queue={name} steps={transformation(value)} total={value?.messages} isStream={isStream} />}
       {view === 'clients' && <QueueFlows vhost={vhost} name={name} />}
       {!view && value && (
         <>
@@ -173,9 +151,9 @@ export function Queue({ vhost, name, view, me }: { vhost: string; name: string; 
               keyOf={(one) => one.id + one.consumer_tag}
               empty="None."
               columns={[
-                { name: 'Client', cell: (one) => <a href={`#/connections?filter=${encodeURIComponent(one.channel_details.connection_name)}`}>{one.channel_details.user_provided_name ?? one.channel_details.user}, {one.channel_details.peer_host}</a> },
+                { name: 'Client', cell: (one) => <a href={`#/connections?filter=${encodeURIComponent(one.channel_details.connection_name)}`}>{settingText(one.channel_details.user_provided_name ?? one.channel_details.user)}, {one.channel_details.peer_host}</a> },
                 { name: 'Tag', wide: true, cell: (one) => <code>{one.consumer_tag}</code> },
-                ...(isStream ? [{ name: 'Lag', number: true, cell: (one: Consumer) => lag(value, one.arguments['x-stream-offset-now']) }] : []),
+                ...(isStream ? [{ name: 'Lag', number: true, cell: (one: Consumer) => lag(value, one.arguments['x-stream-offset-now'] as number | undefined) }] : []),
                 { name: 'Prefetch', number: true, wide: isStream, cell: (one) => (one.prefetch_count === 0 ? 'no limit' : count(one.prefetch_count)) },
                 { name: 'Unacked', number: true, cell: (one) => count(one.messages_unacknowledged) },
                 { name: 'Oldest for', number: true, wide: isStream, cell: (one) => (one.oldest_unacknowledged_ms === undefined ? '–' : duration(one.oldest_unacknowledged_ms / 1000)) },

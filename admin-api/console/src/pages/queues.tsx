@@ -1,14 +1,14 @@
-import { useEffect, useState } from 'preact/hooks'
-import { type Page, type Queue, call, forEach, get, path, query, useFigures } from '../data/api'
+import { useState } from 'preact/hooks'
+import { type Parts, type Queue, type Read, change, forEach, read, useOnce, useVhosts } from '../data/api'
 import { count, duration, parseSettings, plural, rate, ifKnown } from '../format'
 import { Choice, type Column, Dialog, Form, Lines, PagedTable, Problem, Spark, Text, rows, trend } from '../ui'
-import { link, setParameter, useRoute } from '../route'
+import { link, query, setParameter, useRoute } from '../route'
 import { type Removed, offerUndo } from './undo'
 
 const SHOWN = 'name,vhost,type,policy,operator_policy,problem,consumers,messages,messages_details,messages_ready,messages_ready_details,messages_unacknowledged,message_stats,state,oldest_message_seconds'
 
 /** The last five minutes of each queue. */
-const HISTORY = { lengths_age: '300', lengths_incr: '30' }
+const HISTORY = { lengths_age: 300, lengths_incr: 30 }
 
 /** One for each kind of condition; a click adds it to the filter. */
 const EXAMPLES = ['ready>1000', 'consumers=0', 'unacked>0', 'in>100', 'oldest>60', 'state:paused', 'type:quorum', 'type:stream', 'problem:yes']
@@ -18,17 +18,20 @@ const isName = (filter: string) => /^[^\s<>=!]+$/.test(filter)
 
 const withCondition = (filter: string, condition: string) => (filter.split(/\s+/).includes(condition) ? filter : `${filter} ${condition}`.trim())
 
-const keyOf = (queue: Queue) => path(queue.vhost, queue.name)
+const keyOf = (queue: Queue) => link(queue.vhost, queue.name)
 
 export const nameOf = (queue: { vhost: string; name: string }) => (queue.vhost === '/' ? queue.name : `${queue.name} in ${queue.vhost}`)
 
-const addressOf = (vhost: string) => 'queues' + (vhost && '/' + path(vhost))
+const pathOf = (queue: Queue) => ({ vhost: queue.vhost, queue: queue.name })
+
+/** Of one virtual host, or of all. */
+const readPage = (read: Read, vhost: string, query: Parts<'/queues'>['query'] & { page: number }) => (vhost ? read('/queues/{vhost}', { path: { vhost }, query }) : read('/queues', { query }))
 
 /** Opens the queue that a filter means, or else the list of all that match. */
 async function openQueue(filter: string, vhost = '') {
   const list = link('queues') + query({ filter, vhost })
   try {
-    const page = await get<Page<Queue>>(addressOf(vhost) + query({ filter, page: 1, page_size: 100, columns: 'name,vhost' }))
+    const page = await readPage(read, vhost, { filter, page: 1, page_size: 100, columns: 'name,vhost' })
     const named = page.items.filter((queue) => queue.name === filter)
     const [one, ...others] = named.length > 0 ? named : page.items
     location.hash = one && others.length === 0 ? link('queues', one.vhost, one.name) : list
@@ -54,19 +57,18 @@ export function FindQueue() {
 /** Says what is removed before it purges or deletes queues. */
 export function Removal({ kind, queues, onClose }: { kind: 'purge' | 'delete'; queues: Queue[]; onClose: (isDone: boolean) => void }) {
   const isPurge = kind === 'purge'
-  const [current, setCurrent] = useState<Queue[]>()
-  const [error, setError] = useState<Error>()
-  useEffect(() => {
+  const { value: current, error } = useOnce(async () => {
     // the list can be some seconds old
     const found: Queue[] = []
-    forEach(queues, nameOf, async (queue) => found.push(await get<Queue>(addressOf(queue.vhost) + '/' + path(queue.name)))).then(() => setCurrent(found), setError)
-  }, [])
+    await forEach(queues, nameOf, async (queue) => found.push(await read('/queues/{vhost}/{queue}', { path: pathOf(queue) })))
+    return found
+  })
   const lost = (current ?? []).reduce((sum, queue) => sum + ((isPurge ? queue.messages_ready : queue.messages) ?? 0), 0)
   const isUnknown = current?.some((queue) => queue.messages === undefined)
   const consumers = (current ?? []).reduce((sum, queue) => sum + (queue.consumers ?? 0), 0)
   const run = async () => {
     const removed: Removed[] = []
-    await forEach(queues, nameOf, async (queue) => removed.push(await call<Removed>('DELETE', `queues/${path(queue.vhost, queue.name)}${isPurge ? '/contents' : ''}?offer-undo=true`)))
+    await forEach(queues, nameOf, async (queue) => removed.push(await change('delete', isPurge ? '/queues/{vhost}/{queue}/contents' : '/queues/{vhost}/{queue}', { path: pathOf(queue), query: { 'offer-undo': true } })))
     offerUndo(`${isPurge ? 'Purged' : 'Deleted'} ${what}.`, removed)
     onClose(true)
   }
@@ -93,7 +95,7 @@ export function Removal({ kind, queues, onClose }: { kind: 'purge' | 'delete'; q
 
 /** Declares a queue that survives the failure of a node, and shows it. */
 async function declare(vhost: string, name: string, settings = {}) {
-  await call('PUT', 'queues/' + path(vhost, name), { durable: true, arguments: settings })
+  await change('put', '/queues/{vhost}/{queue}', { path: { vhost, queue: name }, body: { durable: true, arguments: settings } })
   location.hash = link('queues', vhost, name)
 }
 
@@ -119,12 +121,11 @@ export function Queues() {
   const { parameters } = useRoute()
   const filter = { text: parameters.get('filter') ?? '', vhost: parameters.get('vhost') ?? '' }
   const sort = parameters.get('sort') ?? ''
-  const vhosts = (useFigures<{ name: string }[]>('vhosts?columns=name', 60_000).value ?? []).map((one) => one.name)
+  const vhosts = useVhosts()
   const newVhost = filter.vhost || vhosts[0] || '/'
   const [selection, setSelection] = useState(new Map<string, Queue>())
   const [counts, setCounts] = useState<[number, number]>()
   const [dialog, setDialog] = useState<'purge' | 'delete' | 'new'>()
-  const [version, setVersion] = useState(0)
 
   const columns: Column<Queue>[] = [
     { name: 'Name', sort: 'name', cell: (queue) => <a href={link('queues', queue.vhost, queue.name)} title={queue.name}>{queue.name}{vhosts.length > 1 && <small class="narrow">{queue.vhost}</small>}</a> },
@@ -134,8 +135,8 @@ export function Queues() {
     { name: 'Ready', sort: 'messages_ready', number: true, cell: (queue) => ifKnown(queue.messages_ready) },
     { name: 'Unacked', sort: 'messages_unacknowledged', number: true, cell: (queue) => ifKnown(queue.messages_unacknowledged) },
     { name: 'Oldest', sort: 'oldest_message_seconds', number: true, wide: 'widest', cell: (queue) => (queue.oldest_message_seconds === undefined ? '–' : duration(queue.oldest_message_seconds)) },
-    { name: 'In', sort: 'message_stats.publish_details.rate', number: true, wide: true, cell: (queue) => ifKnown(queue.message_stats?.publish_details.rate, rate) },
-    { name: 'Out', sort: 'message_stats.deliver_get_details.rate', number: true, wide: true, cell: (queue) => ifKnown(queue.message_stats?.deliver_get_details.rate, rate) },
+    { name: 'In', sort: 'message_stats.publish_details.rate', number: true, wide: true, cell: (queue) => ifKnown(queue.message_stats?.publish_details?.rate, rate) },
+    { name: 'Out', sort: 'message_stats.deliver_get_details.rate', number: true, wide: true, cell: (queue) => ifKnown(queue.message_stats?.deliver_get_details?.rate, rate) },
     { name: 'Consumers', width: '104px', sort: 'consumers', number: true, wide: true, cell: (queue) => (queue.consumers === 0 && queue.messages_ready !== 0 && queue.problem ? <strong class="warning">0</strong> : ifKnown(queue.consumers)) },
     { name: 'Trend', width: '160px', sort: 'messages_details.rate', wide: 'wider', cell: (queue) => <><Spark values={rows([queue.messages_details]).map((row) => row[1])} /> {queue.state === 'down' ? <strong class="warning">no leader</strong> : queue.state === 'paused' ? <strong class="warning">paused</strong> : queue.type === 'stream' ? 'stream' : trend(queue.messages_ready, queue.messages_ready_details?.rate)}</> },
   ]
@@ -143,7 +144,6 @@ export function Queues() {
     setDialog(undefined)
     if (isDone) {
       setSelection(new Map())
-      setVersion(version + 1)
     }
   }
   return (
@@ -176,8 +176,8 @@ export function Queues() {
         </div>
       )}
       <PagedTable<Queue>
-        address={addressOf(filter.vhost)}
-        filter={{ filter: filter.text, columns: SHOWN, ...HISTORY }}
+        load={(read, paging) => readPage(read, filter.vhost, { filter: filter.text, columns: SHOWN, ...HISTORY, ...paging })}
+        filter={{ filter: filter.text, vhost: filter.vhost }}
         columns={columns}
         keyOf={keyOf}
         nameOf={nameOf}
@@ -186,7 +186,6 @@ export function Queues() {
         onSort={(value) => setParameter('sort', value)}
         selection={selection}
         onSelection={setSelection}
-        version={version}
         onCount={(filtered, total) => setCounts((old) => (old?.[0] === filtered && old[1] === total ? old : [filtered, total]))}
       />
       {counts?.[0] === 0 && isName(filter.text) && (

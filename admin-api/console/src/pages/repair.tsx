@@ -1,14 +1,16 @@
 import { useEffect, useState } from 'preact/hooks'
-import { type Queue, call, path } from '../data/api'
-import { count, duration, plural } from '../format'
-import { Dialog, Form, Problem, Section, Table, Text } from '../ui'
-import { type Removed, offerUndo } from './undo'
+import { type Parts, type Schema, change } from '../data/api'
+import { count, plural } from '../format'
+import { Dialog, Form, Problem, Text } from '../ui'
+import { offerUndo } from './undo'
 
 /** Positions, or all messages of a queue. */
 export type Chosen = Set<number> | 'all'
 
 /** A node takes no more in one call. */
 export const MAX_CHOSEN = 1000
+
+const MESSAGES = '/quorate/v1/queues/{vhost}/{queue}/messages'
 
 const ACTIONS = {
   retry: { verb: 'Retry', done: 'retried', effect: 'Each dead letter goes back to the queue that has dropped it.' },
@@ -17,25 +19,17 @@ const ACTIONS = {
 }
 
 type Action = keyof typeof ACTIONS
-
-interface Result {
-  messages: number
-  targets: Record<string, number>
-  skipped: { position: number; text: string }[]
-  skipped_total: number
-  next_position?: number
-  last_position: number
-  deletion_ms?: number
-  undo?: Removed
-}
+type Request = Exclude<Parts<`${typeof MESSAGES}/move`, 'post'>['body'], string | undefined> extends infer Move ? Partial<Move> : never
+type Result = Schema<'Repair'>
 
 const MAX_NAMED = 20
 
 /** Calls until nothing is left, or `onPart` returns false, and adds up the replies. */
-async function repair(address: string, request: object, onPart: (sum: Result) => boolean = () => true) {
-  let sum = await call<Result>('POST', address, request)
+async function repair(action: Action, path: { vhost: string; queue: string }, request: Request, onPart: (sum: Result) => boolean = () => true) {
+  const post = (body: Request & { deletion_ms?: number }) => change('post', `${MESSAGES}/${action}`, { path, body })
+  let sum = await post(request)
   while (onPart(sum) && sum.next_position) {
-    const part = await call<Result>('POST', address, { ...request, from_position: sum.next_position, last_position: sum.last_position, deletion_ms: sum.deletion_ms })
+    const part = await post({ ...request, from_position: sum.next_position, last_position: sum.last_position, deletion_ms: sum.deletion_ms })
     const targets = new Map(Object.entries(sum.targets))
     Object.entries(part.targets).forEach(([name, more]) => targets.set(name, (targets.get(name) ?? 0) + more))
     sum = {
@@ -61,7 +55,7 @@ const Details = ({ result }: { result: Result }) =>
 
 function Repair({ vhost, queue, action, chosen, onClose }: { vhost: string; queue: string; action: Action; chosen: Chosen; onClose: (isTried: boolean) => void }) {
   const { verb, done, effect } = ACTIONS[action]
-  const address = `quorate/v1/queues/${path(vhost, queue)}/messages/`
+  const path = { vhost, queue }
   const messages = chosen === 'all' ? { all: true } : { positions: [...chosen] }
   const [to, setTo] = useState('')
   const [plan, setPlan] = useState<Result>()
@@ -70,12 +64,12 @@ function Repair({ vhost, queue, action, chosen, onClose }: { vhost: string; queu
   const [run] = useState({ isTried: false, isClosed: false })
   useEffect(() => {
     // a move has no target yet, and takes what a deletion would
-    repair(address + (action === 'move' ? 'delete' : action), { ...messages, plan: true }).then(setPlan, setError)
+    repair(action === 'move' ? 'delete' : action, path, { ...messages, plan: true }).then(setPlan, setError)
   }, [])
   const send = async () => {
     run.isTried = true
     // messages that have come since the count are not among those agreed to
-    await repair(address + action, { ...messages, to: action === 'move' ? to : undefined, last_position: chosen === 'all' ? plan!.last_position : 0 }, (sum) => {
+    await repair(action, path, { ...messages, to: action === 'move' ? to : undefined, last_position: chosen === 'all' ? plan!.last_position : 0 }, (sum) => {
       setResult(sum)
       if (sum.undo) {
         offerUndo(`Deleted ${plural(sum.messages, 'message')} of ${queue}.`, [sum.undo])
@@ -131,28 +125,5 @@ export function Selection({ vhost, queue, chosen, total, onChosen, onChanged }: 
       </div>
       {action && <Repair vhost={vhost} queue={queue} action={action} chosen={chosen} onClose={close} />}
     </>
-  )
-}
-
-/** How long the acked messages were in a queue. */
-export function TimeInQueue({ buckets = [] }: { buckets: Queue['time_in_queue'] }) {
-  const all = buckets.reduce((sum, one) => sum + one.messages, 0)
-  const used = buckets.flatMap((one, i) => (one.messages > 0 ? [i] : []))
-  const bound = (seconds: number) => (seconds < 10 ? `${seconds} s` : duration(seconds))
-  return all === 0 ? null : (
-    <Section title="Time in the queue">
-      <Table
-        label="Time in the queue"
-        items={buckets.slice(used[0], used.at(-1)! + 1)}
-        keyOf={(one) => String(one.max_seconds)}
-        empty=""
-        columns={[
-          { name: 'Until the ack', cell: (one) => (one.max_seconds ? `up to ${bound(one.max_seconds)}` : 'longer') },
-          { name: 'Messages', number: true, cell: (one) => count(one.messages) },
-          { name: 'Share', cell: (one) => <span class="share" role="img" aria-label={`${Math.round((100 * one.messages) / all)} %`}><span style={{ width: `${(100 * one.messages) / all}%` }} /></span> },
-        ]}
-      />
-      <p class="quiet">Since the queue has its present leader.</p>
-    </Section>
   )
 }

@@ -1,17 +1,12 @@
 import { useState } from 'preact/hooks'
-import { call, path, query, useFigures } from '../data/api'
+import { change, useRead, useVhosts } from '../data/api'
 import { ExchangeFlows } from './flows'
 import { parseSettings, plural } from '../format'
-import { Publish } from './messages'
+import { Publish } from './publish'
 import { Choice, Dialog, Form, Lines, Problem, Question, Section, Table, Text } from '../ui'
 import type { Binding } from './queue'
 import { link, mapLink, setParameter, useRoute } from '../route'
-import { type Removed, offerUndo } from './undo'
-
-interface Exchange {
-  name: string
-  type: string
-}
+import { offerUndo } from './undo'
 
 /** The default exchange, in paths. */
 const DEFAULT = 'amq.default'
@@ -26,7 +21,7 @@ function NewExchange({ vhost, onClose }: { vhost: string; onClose: (name?: strin
   const [type, setType] = useState('topic')
   const [settings, setSettings] = useState('')
   const declare = async () => {
-    await call('PUT', 'exchanges/' + path(vhost, name), { type, durable: true, arguments: parseSettings(settings) })
+    await change('put', '/exchanges/{vhost}/{exchange}', { path: { vhost, exchange: name }, body: { type, durable: true, arguments: parseSettings(settings) } })
     onClose(name)
   }
   return (
@@ -43,7 +38,7 @@ function NewExchange({ vhost, onClose }: { vhost: string; onClose: (name?: strin
 /** Where a message would go, and what an exchange is bound to. */
 export function Routing() {
   const { parameters } = useRoute()
-  const vhosts = (useFigures<{ name: string }[]>('vhosts?columns=name', 60_000).value ?? []).map((one) => one.name)
+  const vhosts = useVhosts()
   const vhost = parameters.get('vhost') ?? vhosts[0] ?? ''
   const exchange = parameters.get('exchange') ?? 'amq.topic'
   const key = parameters.get('key') ?? ''
@@ -51,23 +46,22 @@ export function Routing() {
   const [isDescribed, setDescribed] = useState(key !== '')
   const [dialog, setDialog] = useState<'new' | 'delete'>()
   const [isPublishing, setPublishing] = useState(false)
-  const exchanges = useFigures<Exchange[]>(vhost ? 'exchanges/' + path(vhost) + '?columns=name,type' : null, 15_000)
-  const one = 'exchanges/' + path(vhost, exchange)
-  const route = useFigures<{ queues: string[]; queue_count: number }>(vhost ? `quorate/v1/${one}/route` + query({ routing_key: key, headers }) : null, 5000, one)
-  const bindings = useFigures<Binding[]>(vhost ? `${one}/bindings/source` : null, 15_000)
+  const exchanges = useRead('/exchanges/{vhost}', vhost ? { path: { vhost }, query: { columns: 'name,type' } } : null, { everyMs: 15_000 })
+  const path = { vhost, exchange }
+  const route = useRead('/quorate/v1/exchanges/{vhost}/{exchange}/route', vhost ? { path, query: { routing_key: key, headers: headers || undefined } } : null, { subject: link(vhost, exchange) })
+  const bindings = useRead('/exchanges/{vhost}/{exchange}/bindings/source', vhost ? { path } : null, { everyMs: 15_000 })
   const type = exchanges.value?.find((other) => other.name === exchange)?.type
   // before a message is described, "to no queue" would be a false alarm
   const isWaiting = !isDescribed && route.value?.queue_count === 0 && !ANY_MESSAGE.includes(type ?? '')
   const name = exchange === DEFAULT ? 'the default exchange' : exchange
   const close = (chosen?: string) => {
     setDialog(undefined)
-    exchanges.refresh()
     if (chosen) {
       setParameter('exchange', chosen)
     }
   }
   const remove = async () => {
-    offerUndo(`Deleted exchange ${exchange}.`, [await call<Removed>('DELETE', `${one}?offer-undo=true`)])
+    offerUndo(`Deleted exchange ${exchange}.`, [await change('delete', '/exchanges/{vhost}/{exchange}', { path, query: { 'offer-undo': true } })])
     setParameter('exchange', '')
   }
   return (

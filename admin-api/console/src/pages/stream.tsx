@@ -1,13 +1,8 @@
-import { type Queue, path, useFigures } from '../data/api'
+import { type Queue, type Schema, useRead } from '../data/api'
 import { bytes, count, moment, rate, ifKnown } from '../format'
 import { Figure, Problem, Section, Table } from '../ui'
 
-interface NamedConsumer {
-  name: string
-  offset?: number
-  lag?: number
-  members: number
-}
+type NamedConsumer = Schema<'NamedConsumer'>
 
 /** The messages from an offset to the end. */
 export const lag = ({ first_offset = 0, next_offset }: Queue, offset?: number) =>
@@ -20,7 +15,7 @@ export function StreamFigures({ stream }: { stream: Queue }) {
     <dl class="figures">
       <Figure name="Messages" value={ifKnown(stream.messages)} note={isKnown && `since ${moment(stream.first_appended_at! / 1000)}`} />
       <Figure name="Last offset" value={isKnown ? count(stream.next_offset! - 1) : '–'} note={isKnown && `first ${count(stream.first_offset!)}`} />
-      <Figure name="In" value={ifKnown(stream.message_stats?.publish_details.rate, rate)} />
+      <Figure name="In" value={ifKnown(stream.message_stats?.publish_details?.rate, rate)} />
       <Figure name="Consumers" value={ifKnown(stream.consumers)} />
       <Figure name="Size" value={ifKnown(stream.message_bytes, bytes)} />
     </dl>
@@ -29,7 +24,7 @@ export function StreamFigures({ stream }: { stream: Queue }) {
 
 /** The names under which consumers store offsets, those that are furthest behind first. */
 export function NamedConsumers({ vhost, name }: { vhost: string; name: string }) {
-  const consumers = useFigures<NamedConsumer[]>(`quorate/v1/streams/${path(vhost, name)}/consumers`)
+  const consumers = useRead('/quorate/v1/streams/{vhost}/{queue}/consumers', { path: { vhost, queue: name } })
   const number = (value?: number) => (value === undefined ? '–' : count(value))
   return (
     <Section title="Stored offsets">

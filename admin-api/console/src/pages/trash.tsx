@@ -1,47 +1,21 @@
 import { useState } from 'preact/hooks'
-import { call, forEach, useFigures } from '../data/api'
+import { type Schema, change, forEach, useRead } from '../data/api'
 import { bytes, count, moment, plural, settingLines } from '../format'
 import { Choice, Dialog, Form, Problem, Question, Table, Text } from '../ui'
 import { link } from '../route'
 
-export interface Entry {
-  id: string
-  kind: 'queue' | 'exchange' | 'vhost'
-  name: string
-  vhost: string
-  vhost_deleted: boolean
-  queue: string
-  cause: string
-  /** For single messages: the cause as a clause, and what to correct before a restore. */
-  reason: string
-  remedy: string
-  /** Empty for the operator key, and missing for the broker itself. */
-  user?: string
-  time_ms: number
-  last_ms: number
-  expires_ms: number
-  messages: number
-  restored: number
-  remaining: number
-  bytes: number
-  state: 'kept' | 'restoring' | 'restored' | 'yielded'
-  target: string
-  note: string
-  arguments: Record<string, unknown>
-  bindings: unknown[]
-  contents: string[]
-}
+export type Entry = Schema<'TrashEntry'>
 
 /** So many of the definitions in an entry are named. */
 const NAMED = 20
 
-export const TRASH = 'quorate/v1/trash'
+export const TRASH = '/quorate/v1/trash'
 
 const CAUSES: Record<string, string> = { purged: 'Purged', deleted: 'Deleted', expired: 'Expired', auto_deleted: 'Auto-deleted', vhost_deleted: 'Deleted with its virtual host', messages_deleted: 'Messages deleted' }
 
 /** Begins a restore, which waits for that of the entry `after`. Returns a sentence if definitions could not return. */
 export async function restore(id: string, to = '', after = '') {
-  const begun = await call<{ entry: Entry; bindings_skipped: number; reasons: string[] }>('POST', `${TRASH}/${id}/restore`, { to, after })
+  const begun = await change('post', `${TRASH}/{id}/restore`, { path: { id }, body: { to, after } })
   const skipped = begun.bindings_skipped === 0 ? 'A part' : plural(begun.bindings_skipped, 'binding')
   return begun.reasons.length === 0 ? '' : `${skipped} of ${begun.entry.target || begun.entry.name} could not return: ${begun.reasons.join('; ')}.`
 }
@@ -54,7 +28,7 @@ export async function restoreAll(ids: string[], hasVhost: boolean) {
   return texts.filter(Boolean)
 }
 
-const KINDS = { queue: 'queue', exchange: 'exchange', vhost: 'virtual host' }
+const KINDS: Record<string, string> = { queue: 'queue', exchange: 'exchange', vhost: 'virtual host' }
 
 function Happening({ entry }: { entry: Entry }) {
   const [first, last] = [moment(entry.time_ms / 1000), moment(entry.last_ms / 1000)]
@@ -76,7 +50,7 @@ function State({ entry }: { entry: Entry }) {
       return <>{count(entry.restored)} restored into {target} so far{note}</>
     case 'restored':
       return entry.messages > 0 ? <>Restored into {target}</> : <>Restored{entry.target !== entry.name && <> as {target}</>}</>
-    case 'yielded':
+    default:
       return <>Removed to make room{note}</>
   }
 }
@@ -88,7 +62,7 @@ const keptOfQueue = (entry: Entry, all: Entry[]) =>
 const remainingOf = (entries: Entry[]) => plural(entries.reduce((sum, one) => sum + one.remaining, 0), 'message')
 
 function Restoration({ entry, ofQueue, onClose }: { entry: Entry; ofQueue: Entry[]; onClose: (warning?: string) => void }) {
-  const bindings = useFigures<Entry>(`${TRASH}/${entry.id}`, 60_000).value?.bindings
+  const bindings = useRead(`${TRASH}/{id}`, { path: { id: entry.id } }, { everyMs: 60_000 }).value?.bindings
   const [to, setTo] = useState('')
   const [scope, setScope] = useState('entry')
   const ofCause = ofQueue.filter((one) => one.cause === entry.cause)
@@ -123,7 +97,7 @@ function Restoration({ entry, ofQueue, onClose }: { entry: Entry; ofQueue: Entry
 
 /** An entry without messages. Those of a virtual host are in further entries, which return with it. */
 function DefinitionRestoration({ entry, all, onClose }: { entry: Entry; all: Entry[]; onClose: (warning?: string) => void }) {
-  const details = useFigures<Entry>(`${TRASH}/${entry.id}`, 60_000).value
+  const details = useRead(`${TRASH}/{id}`, { path: { id: entry.id } }, { everyMs: 60_000 }).value
   const [to, setTo] = useState('')
   const isVhost = entry.kind === 'vhost'
   const messages = all.filter((one) => isVhost && one.cause === 'vhost_deleted' && one.vhost === entry.vhost && one.time_ms === entry.time_ms && one.remaining > 0)
@@ -154,7 +128,7 @@ function Name({ entry }: { entry: Entry }) {
 
 /** What purges, deletions and the broker have removed. */
 export function Trash() {
-  const trash = useFigures<{ entries: Entry[] }>(TRASH)
+  const trash = useRead(TRASH, {})
   const [filter, setFilter] = useState('')
   const [restored, setRestored] = useState<Entry>()
   const [dropped, setDropped] = useState<Entry>()
@@ -163,7 +137,6 @@ export function Trash() {
     setWarning(text)
     setRestored(undefined)
     setDropped(undefined)
-    trash.refresh()
   }
   return (
     <>
@@ -196,7 +169,7 @@ export function Trash() {
       {restored?.messages === 0 && <DefinitionRestoration entry={restored} all={trash.value?.entries ?? []} onClose={close} />}
       {restored && restored.messages > 0 && <Restoration entry={restored} ofQueue={keptOfQueue(restored, trash.value?.entries ?? [])} onClose={close} />}
       {dropped && (
-        <Question title={`Drop the entry of ${dropped.name}?`} submit="Drop for ever" action={() => call('DELETE', `${TRASH}/${dropped.id}`)} onClose={close}>
+        <Question title={`Drop the entry of ${dropped.name}?`} submit="Drop for ever" action={() => change('delete', `${TRASH}/{id}`, { path: { id: dropped.id } })} onClose={close}>
           This removes <strong>{dropped.messages > 0 ? plural(dropped.remaining, 'message') : `the definitions of the ${KINDS[dropped.kind]}`}</strong> for ever.
         </Question>
       )}

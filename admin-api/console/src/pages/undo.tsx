@@ -1,15 +1,12 @@
 import { useEffect, useState } from 'preact/hooks'
-import { useFigures } from '../data/api'
+import { type Schema, useRead } from '../data/api'
 import { count, plural } from '../format'
 import { Form, Problem } from '../ui'
 import { link } from '../route'
-import { type Entry, TRASH, restoreAll } from './trash'
+import { TRASH, restoreAll } from './trash'
 
 /** The answer to a purge or a deletion: its entry in the trash, or why it has none. */
-export interface Removed {
-  entry: string
-  obstacle: string
-}
+export type Removed = Schema<'UndoOffer'>
 
 interface Offer {
   text: string
@@ -30,7 +27,7 @@ export function offerUndo(text: string, removed: Removed[], hasVhost = false) {
 
 function Progress({ ids }: { ids: string[] }) {
   const [isOver, setOver] = useState(false)
-  const { value, error } = useFigures<{ entries: Entry[]; silent_shards: number[] }>(isOver ? null : TRASH, 1000, TRASH)
+  const { value, error } = useRead(TRASH, {}, { everyMs: !isOver && 1000 })
   const entries = value?.silent_shards.length === 0 ? value.entries.filter((one) => ids.includes(one.id)) : undefined
   const hasEnded = entries?.every((one) => one.state !== 'restoring') ?? false
   useEffect(() => setOver(hasEnded), [hasEnded])
@@ -50,7 +47,7 @@ function Progress({ ids }: { ids: string[] }) {
 function Undo({ offer }: { offer: Offer }) {
   const [warnings, setWarnings] = useState<string[]>()
   // other entries can push these out at any time, also those of the same selection of queues
-  const trash = useFigures<{ entries: Entry[] }>(warnings || offer.ids.length === 0 ? null : TRASH, 2000).value
+  const trash = useRead(TRASH, warnings || offer.ids.length === 0 ? null : {}, { everyMs: 2000 }).value
   const yielded = new Map((trash?.entries ?? []).filter((one) => one.state === 'yielded').map((one) => [one.id, one.note] as const))
   const ids = offer.ids.filter((id) => !yielded.has(id))
   const obstacle = offer.obstacle ?? offer.ids.map((id) => yielded.get(id)).find(Boolean)

@@ -1,6 +1,7 @@
 export * from './charts'
 export * from './dialogs'
 export * from './forms'
+export * from './freshness'
 export * from './layout'
 export * from './paged-table'
 export * from './table'

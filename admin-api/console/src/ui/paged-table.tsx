@@ -1,6 +1,7 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { ApiError, type Page, TYPING_MS, get, query, repeat, useGetShown } from '../data/api'
+import { type Page, type Read, ApiError, read, useLoad } from '../data/api'
 import { count } from '../format'
+import { usePlace } from '../route'
 import { Problem } from './layout'
 import { type Column, kind } from './table'
 
@@ -14,11 +15,35 @@ const ROW_PX = 34
 /** A longer list cannot be selected in one step. */
 const MAX_SELECTED = 1000
 
+/** The parameters that a table adds to the request for its list. */
+export interface Paging {
+  page: number
+  page_size: number
+  sort?: string
+  sort_reverse?: boolean
+}
+
+/** The pages that exist of those from `first` to `last`, which are counted from 0. */
+async function readPages<T>(readPage: (page: number) => Promise<Page<T>>, first: number, last: number) {
+  const begin = await readPage(first).catch((error: ApiError) => {
+    if (error.error !== 'page_out_of_range') {
+      throw error
+    }
+    return readPage(0) // the list has become shorter, and its new length moves the view
+  })
+  const items = new Map([[begin.page - 1, begin.items]])
+  for (let page = first + 1; page <= last && page < begin.page_count; page++) {
+    items.set(page, (await readPage(page)).items)
+  }
+  return { items, filtered: begin.filtered_count, total: begin.total_count }
+}
+
 /**
  * A list of any length: only the rows in sight exist, and only their pages are asked for. They are asked for again every few seconds.
  */
-export function PagedTable<T>({ address, filter, columns, keyOf, nameOf, label, sort, onSort, selection, onSelection, version = 0, onCount }: {
-  address: string
+export function PagedTable<T>({ load, filter, columns, keyOf, nameOf, label, sort, onSort, selection, onSelection, onCount }: {
+  load: (read: Read, paging: Paging) => Promise<Page<T>>
+  /** All that `load` depends on. */
   filter: Record<string, string>
   columns: Column<T>[]
   keyOf: (item: T) => string
@@ -30,28 +55,24 @@ export function PagedTable<T>({ address, filter, columns, keyOf, nameOf, label, 
   onSort: (sort: string) => void
   selection?: Map<string, T>
   onSelection?: (selection: Map<string, T>) => void
-  /** A new number asks for everything again. */
-  version?: number
   onCount?: (filtered: number, total: number) => void
 }) {
-  const [pages, setPages] = useState<{ request: string; items: Map<number, T[]>; count?: number; error?: ApiError }>({ request: '', items: new Map() })
   const [range, setRange] = useState<[number, number]>([0, 40])
-  const [isSelecting, setSelecting] = useState(false)
+  const [selecting, setSelecting] = useState<{ isBusy?: boolean; error?: Error }>({})
   const body = useRef<HTMLTableSectionElement>(null)
-  const list = address + query(filter)
-  const request = address + query({ ...filter, sort: sort.replace('-', ''), sort_reverse: sort.startsWith('-') || undefined })
+  const list = JSON.stringify([label, filter])
 
   // a filter or an order begins at the first row; with another filter, selected rows could be out of sight
-  const asked = useRef({ list, request })
+  const asked = useRef({ list, sort })
   useLayoutEffect(() => {
-    if (asked.current.request !== request) {
+    if (asked.current.list !== list || asked.current.sort !== sort) {
       scrollTo(0, 0)
     }
     if (asked.current.list !== list) {
       onSelection?.(new Map())
     }
-    asked.current = { list, request }
-  }, [request])
+    asked.current = { list, sort }
+  }, [list, sort])
 
   useEffect(() => {
     const look = () => {
@@ -69,63 +90,48 @@ export function PagedTable<T>({ address, filter, columns, keyOf, nameOf, label, 
     }
   }, [])
 
-  const getShown = useGetShown(request)
-  const firstPage = Math.floor(range[0] / PAGE)
-  const lastPage = Math.floor(Math.min(range[1], Math.max(0, (pages.count ?? 1) - 1)) / PAGE)
-  useEffect(() => {
-    const read = async (isOver: () => boolean) => {
-      for (let page = firstPage; page <= lastPage && !isOver(); page++) {
-        try {
-          const reply = await getShown<Page<T>>(`${request}&page=${page + 1}&page_size=${PAGE}`, isOver)
-          if (isOver()) {
-            return
-          }
-          onCount?.(reply.filtered_count, reply.total_count)
-          setPages((old) => ({ request, count: reply.filtered_count, items: new Map(old.request === request ? old.items : []).set(page, reply.items) }))
-        } catch (error) {
-          const failure = error as ApiError
-          // the list has become shorter
-          const isShorter = failure.error === 'page_out_of_range'
-          isOver() || setPages((old) => ({ ...old, request, ...(isShorter ? { count: page * PAGE } : { error: failure }) }))
-        }
-      }
-    }
-    const isTyping = pages.request !== request && pages.request !== ''
-    return repeat(read, 5000, isTyping ? TYPING_MS : 0).end
-  }, [request, firstPage, lastPage, version])
+  const [firstPage, lastPage] = range.map((row) => Math.floor(row / PAGE))
+  const order = { sort: sort.replace('-', '') || undefined, sort_reverse: sort.startsWith('-') || undefined }
+  const { value: pages, error } = useLoad([list, sort, firstPage, lastPage], (read) => readPages((page) => load(read, { ...order, page: page + 1, page_size: PAGE }), firstPage, lastPage), { subject: label })
+  const rows = pages?.filtered ?? 0
+  usePlace(pages !== undefined)
+  useEffect(() => pages && onCount?.(pages.filtered, pages.total), [pages?.filtered, pages?.total])
 
-  const rows = pages.count ?? 0
   const first = Math.min(range[0], Math.max(0, rows - 1))
   const last = Math.min(range[1], rows)
   const selected = (item: T, isOn: boolean) => {
     const changed = new Map(selection)
-    isOn ? changed.set(keyOf(item), item) : changed.delete(keyOf(item))
+    if (isOn) {
+      changed.set(keyOf(item), item)
+    } else {
+      changed.delete(keyOf(item))
+    }
     onSelection!(changed)
   }
   /** By name: an order by figures could change between two pages. */
   const selectAll = async (isOn: boolean) => {
     const all = new Map<string, T>()
-    setSelecting(isOn)
+    setSelecting({ isBusy: isOn })
     try {
       for (let page = 1; isOn && page <= Math.ceil(rows / MAX_PAGE); page++) {
-        const reply = await get<Page<T>>(address + query({ ...filter, page, page_size: MAX_PAGE }))
+        const reply = await load(read, { page, page_size: MAX_PAGE })
         reply.items.forEach((item) => all.set(keyOf(item), item))
       }
       onSelection!(all)
-    } catch (error) {
-      setPages((old) => ({ ...old, error: error as ApiError }))
+      setSelecting({})
+    } catch (failure) {
+      setSelecting({ error: failure as Error })
     }
-    setSelecting(false)
   }
   return (
     <>
-      <Problem error={pages.error} />
+      <Problem error={error ?? selecting.error} />
       <table class="paged" aria-rowcount={rows + 1} aria-label={label}>
         <thead>
           <tr>
             {selection && (
               <th class="check">
-                <input type="checkbox" aria-label={`Select all ${label.toLowerCase()}`} title={rows > MAX_SELECTED ? `At most ${count(MAX_SELECTED)}` : undefined} disabled={rows === 0 || rows > MAX_SELECTED} checked={isSelecting || (rows > 0 && selection.size >= rows)} onChange={(e) => selectAll(e.currentTarget.checked)} />
+                <input type="checkbox" aria-label={`Select all ${label.toLowerCase()}`} title={rows > MAX_SELECTED ? `At most ${count(MAX_SELECTED)}` : undefined} disabled={rows === 0 || rows > MAX_SELECTED} checked={selecting.isBusy || (rows > 0 && selection.size >= rows)} onChange={(e) => selectAll(e.currentTarget.checked)} />
               </th>
             )}
             {columns.map((column) => {
@@ -146,7 +152,7 @@ export function PagedTable<T>({ address, filter, columns, keyOf, nameOf, label, 
         <tbody ref={body}>
           {first > 0 && <Gap rows={first} />}
           {Array.from({ length: Math.max(0, last - first) }, (_, i) => first + i).map((index) => {
-            const item = pages.items.get(Math.floor(index / PAGE))?.[index % PAGE]
+            const item = pages?.items.get(Math.floor(index / PAGE))?.[index % PAGE]
             return (
               <tr key={item ? keyOf(item) : index} aria-rowindex={index + 2}>
                 {selection && (
@@ -161,7 +167,7 @@ export function PagedTable<T>({ address, filter, columns, keyOf, nameOf, label, 
           {last < rows && <Gap rows={rows - last} />}
         </tbody>
       </table>
-      {pages.count === 0 && <p class="empty">No {label.toLowerCase()}{filter.filter ? ' match the filter' : ''}.</p>}
+      {pages?.filtered === 0 && <p class="empty">No {label.toLowerCase()}{filter.filter ? ' match the filter' : ''}.</p>}
     </>
   )
 }

@@ -1,0 +1,44 @@
+import { refresh } from './cache'
+import { type AnyParts, ApiError, send } from './client'
+import type { Method, Parts, Reply, Route } from './types'
+
+/** A series of changes causes one refresh. The second one shows what follows the reply, such as the messages of a restore. */
+const REFRESH_AFTER_MS = [30, 1500]
+
+let timers: number[] = []
+
+/** Asks the node for a change. Afterwards all that is on the screen is read again, also if the change has failed, because a part of it may have been made. */
+export async function change<M extends Exclude<Method, 'get'>, R extends Route<M>>(method: M, route: R, parts: Parts<R, M>) {
+  const { query, body } = parts as AnyParts
+  const isPlan = query?.dry_run === true || (body as { plan?: unknown } | undefined)?.plan === true
+  try {
+    return (await send(method, route, parts as AnyParts)).json() as Reply<R, M>
+  } catch (error) {
+    const isInDoubt = !isPlan && error instanceof ApiError && error.status === 0
+    throw isInDoubt ? new ApiError(0, error.error, 'The node did not reply, so it is unknown whether this was done.') : error
+  } finally {
+    if (!isPlan) {
+      timers.forEach(clearTimeout)
+      timers = REFRESH_AFTER_MS.map((delayMs) => window.setTimeout(() => refresh(), delayMs))
+    }
+  }
+}
+
+/** A browser has six connections to a node, and the page needs some for itself. */
+const AT_ONCE = 4
+
+/** Does something with each item, and says what has failed. An item that is gone needs nothing. */
+export async function forEach<T>(items: T[], nameOf: (item: T) => string, action: (item: T) => Promise<unknown>, atOnce = AT_ONCE) {
+  const left = [...items].reverse()
+  const failed: string[] = []
+  const work = async () => {
+    while (left.length > 0) {
+      const item = left.pop()!
+      await action(item).catch((error: ApiError) => error.status === 404 || failed.push(`${nameOf(item)}: ${error.message}`))
+    }
+  }
+  await Promise.all(Array.from({ length: atOnce }, work))
+  if (failed.length > 0) {
+    throw new Error(`${failed.length} of ${items.length} failed. ${failed.slice(0, 5).join(' ')}`)
+  }
+}
