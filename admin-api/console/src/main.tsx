@@ -14,32 +14,14 @@ import { Overview } from './pages/overview'
 import { Policies } from './pages/policies'
 import { Queue } from './pages/queue'
 import { Queues } from './pages/queues'
-import { link, useRoute } from './route'
+import { useRoute } from './route'
 import { Routing } from './pages/routing'
 import { Trash } from './pages/trash'
-import { Freshness } from './ui'
 import { UndoBar } from './pages/undo'
+import { menu, titleOf } from './screens'
+import { Button, Empty, Freshness, PageHeader, Shell } from './ui'
 import './plain'
-import './style.css'
-
-/** Who may see a screen: the users with a tag, or with permissions. */
-const SCREENS: { name: string; title: string; tags?: string[] }[] = [
-  { name: 'overview', title: 'Overview' },
-  { name: 'map', title: 'Map' },
-  { name: 'queues', title: 'Queues' },
-  { name: 'exchanges', title: 'Exchanges' },
-  { name: 'connections', title: 'Connections' },
-  { name: 'routing', title: 'Routing' },
-  { name: 'find', title: 'Find' },
-  { name: 'policies', title: 'Policies', tags: ['policymaker'] },
-  { name: 'bridges', title: 'Bridges', tags: ['policymaker', 'monitoring'] },
-  { name: 'trash', title: 'Trash' },
-  { name: 'cluster', title: 'Cluster', tags: ['monitoring'] },
-  { name: 'access', title: 'Access', tags: ['administrator'] },
-]
-
-/** The node adds this link to the page if its installation has the manual. */
-const MANUAL = document.querySelector<HTMLLinkElement>('link[rel=help]')?.href
+import './styles/index.css'
 
 function Screen({ names, me }: { names: string[]; me: Me }) {
   const [name = 'overview', ...rest] = names
@@ -69,7 +51,7 @@ function Screen({ names, me }: { names: string[]; me: Me }) {
     case 'access':
       return <Access />
     default:
-      return <p class="empty">There is no such page. <a href="#/overview">Overview</a></p>
+      return <><PageHeader title="Not found" /><Empty title="There is no such page." action={<Button href="#/overview">Go to the overview</Button>} /></>
   }
 }
 
@@ -77,7 +59,7 @@ function App() {
   const { me, problem } = useSession()
   const { names } = useRoute()
   const screen = names[0] ?? 'overview'
-  const title = SCREENS.find((one) => one.name === screen)?.title ?? 'Quorate'
+  const title = titleOf(screen) ?? 'Quorate'
   useEffect(() => {
     // the browser's own shortcuts stay: the filter has one with a modifier
     const onKey = (event: KeyboardEvent) => {
@@ -104,23 +86,11 @@ function App() {
     return me === null || problem ? <Login problem={problem} /> : null
   }
   return (
-    <>
-      <a class="skip" href="#main" onClick={(event) => { event.preventDefault(); document.getElementById('main')!.focus() }}>Skip to the content</a>
-      <nav aria-label="Screens">
-        <ul>
-          {SCREENS.filter((one) => one.tags?.some((tag) => hasTag(me, tag)) ?? true).map((one) => (
-            <li key={one.name}><a href={link(one.name)} aria-current={one.name === screen ? 'page' : undefined}>{one.title}</a></li>
-          ))}
-          {MANUAL && <li><a href={MANUAL} target="_blank">Manual</a></li>}
-        </ul>
-        <span class="user"><bdi>{me.name}</bdi> <button type="button" onClick={logOut}>Log out</button></span>
-      </nav>
-      <main id="main" tabIndex={-1}>
-        <UndoBar />
-        <Freshness />
-        <Screen names={names} me={me} />
-      </main>
-    </>
+    <Shell groups={menu(screen, (tag) => hasTag(me, tag))} user={me.name} onLogOut={logOut}>
+      <UndoBar />
+      <Freshness />
+      <Screen names={names} me={me} />
+    </Shell>
   )
 }
 

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { beginSignOn, logIn, signOnRefusal, useRead } from '../data/api'
-import { Form, Problem, Text } from '../ui'
+import { Entrance, Form, Problem, Text } from '../ui'
 
 function SignOn() {
   const [refusal, setRefusal] = useState(signOnRefusal)
@@ -35,12 +35,11 @@ export function Login({ problem }: { problem?: Error }) {
   const hasSignOn = value?.oauth_enabled ?? false
   const hasPassword = !value?.oauth_disable_basic_auth
   return (
-    <main class="login">
-      <h1>Quorate</h1>
+    <Entrance>
       <Problem error={problem} />
       {hasSignOn && <SignOn />}
       {hasSignOn && hasPassword && <p class="or">or</p>}
       {hasPassword && <Password isOnly={!hasSignOn} />}
-    </main>
+    </Entrance>
   )
 }

@@ -1,9 +1,10 @@
+import { X } from 'lucide-preact'
 import type { ComponentChildren } from 'preact'
 import { useId, useLayoutEffect, useRef } from 'preact/hooks'
 import { Form } from './forms'
 
 /** A window above the page. The browser keeps the focus in it, closes it with Escape, and gives the focus back. */
-export function Dialog({ title, onClose, children }: { title: string; onClose: () => void; children: ComponentChildren }) {
+export function Dialog({ title, isLarge, onClose, children }: { title: string; isLarge?: boolean; onClose: () => void; children: ComponentChildren }) {
   const dialog = useRef<HTMLDialogElement>(null)
   const id = useId()
   // before the browser takes the next key, which may be Escape
@@ -13,10 +14,10 @@ export function Dialog({ title, onClose, children }: { title: string; onClose: (
     return () => element.close()
   }, [])
   return (
-    <dialog ref={dialog} aria-labelledby={id} onClose={(event) => event.currentTarget.isConnected && onClose()}>
+    <dialog ref={dialog} class={isLarge ? 'large' : undefined} aria-labelledby={id} onClose={(event) => event.currentTarget.isConnected && onClose()}>
       <h2 id={id}>{title}</h2>
       {children}
-      <button type="button" class="close" aria-label="Close the window" onClick={() => onClose()}>✕</button>
+      <button type="button" class="close" aria-label="Close the window" onClick={() => onClose()}><X aria-hidden="true" /></button>
     </dialog>
   )
 }

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useId, useRef, useState } from 'preact/hooks'
-import { Problem } from './layout'
+import { Problem } from './status'
 
 function Field({ label, hint, children }: { label: string; hint?: ComponentChildren; children: (id: string) => ComponentChildren }) {
   const id = useId()
@@ -25,6 +25,9 @@ interface Input {
   title?: string
   required?: boolean
   autofocus?: boolean
+  readonly?: boolean
+  /** The id of a datalist with suggestions. */
+  list?: string
 }
 
 export const Text = ({ label, value, onValue, hint, type = 'text', ...rest }: Input) => (
@@ -39,11 +42,18 @@ export const Lines = ({ label, value, onValue, rows, hint, required }: { label: 
   </Field>
 )
 
-export function Choice({ label, value, onValue, options }: { label: string; value: string; onValue: (value: string) => void; options: (string | [string, string])[] }) {
+export function Choice({ label, value, onValue, options, hint, disabled }: {
+  label: string
+  value: string
+  onValue: (value: string) => void
+  options: (string | [string, string])[]
+  hint?: ComponentChildren
+  disabled?: boolean
+}) {
   return (
-    <Field label={label}>
+    <Field label={label} hint={hint}>
       {(id) => (
-        <select id={id} value={value} onChange={(e) => onValue(e.currentTarget.value)}>
+        <select id={id} value={value} disabled={disabled} onChange={(e) => onValue(e.currentTarget.value)}>
           {options.map((option) => {
             const [key, text] = typeof option === 'string' ? [option, option] : option
             return <option key={key} value={key}>{text}</option>
@@ -53,6 +63,13 @@ export function Choice({ label, value, onValue, options }: { label: string; valu
     </Field>
   )
 }
+
+export const Check = ({ label, value, onValue, disabled }: { label: ComponentChildren; value: boolean; onValue: (value: boolean) => void; disabled?: boolean }) => (
+  <label class="check"><input type="checkbox" checked={value} disabled={disabled} onChange={(e) => onValue(e.currentTarget.checked)} /><span>{label}</span></label>
+)
+
+/** Puts fields side by side while there is room. */
+export const Row = ({ children }: { children: ComponentChildren }) => <div class="row">{children}</div>
 
 /** A form that says what went wrong, or what is done, and cannot be sent twice at a time. */
 export function Form({ action, submit, danger, children, onCancel }: {

@@ -2,7 +2,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { type Page, type Read, ApiError, read, useLoad } from '../data/api'
 import { count } from '../format'
 import { usePlace } from '../route'
-import { Problem } from './layout'
+import { Problem } from './status'
 import { type Column, kind } from './table'
 
 const PAGE = 100

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { count } from '../format'
+import { Loading } from './layout'
 
 export interface Column<T> {
   name: string
@@ -22,10 +23,10 @@ const MAX_ROWS = 500
 /** A short list; of a longer one its first rows. */
 export function Table<T>({ items, columns, keyOf, empty, label }: { items?: T[]; columns: Column<T>[]; keyOf: (item: T) => string; empty: ComponentChildren; label: string }) {
   if (!items) {
-    return <p class="empty">…</p>
+    return <Loading />
   }
   if (items.length === 0) {
-    return <p class="empty">{empty}</p>
+    return <div class="empty">{empty}</div>
   }
   return (
     <>
