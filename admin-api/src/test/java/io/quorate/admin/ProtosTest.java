@@ -10,6 +10,7 @@ import io.quorate.admin.definitions.Definitions;
 import io.quorate.admin.definitions.ImportReport;
 import io.quorate.admin.service.QueueRepairs;
 import io.quorate.admin.service.diagnosis.AuditLine;
+import io.quorate.admin.service.map.FlowMap;
 import io.quorate.admin.service.stories.Story;
 import io.quorate.admin.service.trash.TrashOperations;
 import io.quorate.admin.v1.BackupResponse;
@@ -18,6 +19,7 @@ import io.quorate.admin.v1.Bridge;
 import io.quorate.admin.v1.Exchange;
 import io.quorate.admin.v1.FindMessagesResponse;
 import io.quorate.admin.v1.FlowClient;
+import io.quorate.admin.v1.GetMapResponse;
 import io.quorate.admin.v1.ImportCounts;
 import io.quorate.admin.v1.ImportProgress;
 import io.quorate.admin.v1.ListAuditResponse;
@@ -76,6 +78,8 @@ class ProtosTest {
         pair(Definitions.Progress.class, ImportProgress.newBuilder()),
         pair(ExchangeDefinition.class, Exchange.newBuilder(), "policy"),
         pair(ExplainedSetting.class, io.quorate.admin.v1.ExplainedSetting.newBuilder()),
+        pair(ExchangeDefinition.class, Exchange.newBuilder()),
+        pair(FlowMap.class, GetMapResponse.newBuilder(), "incomplete"),
         pair(ImportReport.Counts.class, ImportCounts.newBuilder(), "kind"),
         pair(Migrations.Tally.class, MigrationTally.newBuilder()),
         pair(ParameterDefinition.class, Parameter.newBuilder()),
@@ -182,6 +186,7 @@ class ProtosTest {
               .setBindingsSkipped(1)
               .addReasons("x")
               .build();
+      case "Double" -> 1.5;
       case "UndoOffer" -> UndoOffer.newBuilder().setEntry("x").setObstacle("x").build();
       default -> plain.getEnumConstants()[0];
     };

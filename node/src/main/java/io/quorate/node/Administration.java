@@ -11,6 +11,7 @@ import io.quorate.admin.service.diagnosis.ClusterAudit;
 import io.quorate.admin.service.diagnosis.ClusterReport;
 import io.quorate.admin.service.diagnosis.Doctor;
 import io.quorate.admin.service.flows.Flows;
+import io.quorate.admin.service.map.Cartographer;
 import io.quorate.admin.service.settings.ClusterConfiguration;
 import io.quorate.admin.service.settings.LocalSettings;
 import io.quorate.admin.service.stories.MessageSearch;
@@ -110,6 +111,7 @@ final class Administration implements AutoCloseable {
     new ClusterAudit(shared).offer(audit);
     new ClusterReport(shared).offer(report);
     MessageSearch.offer(shared);
+    Cartographer.offer(shared);
     Flows.offer(shared);
     ClusterConfiguration.offer(shared, liveSettings);
     Doctor.offer(shared, isScraped, anonymousScraper);

@@ -120,7 +120,7 @@ class EveryCommandTest {
       }
     }
     OptionSpec watch = command.findOption("--watch");
-    if (command.name().matches("list|show|status|peek|offsets|top")) {
+    if (command.name().matches("list|show|status|peek|offsets|top|map")) {
       assertThat(runAccepted(command, Scene.PLAIN, List.of(watch)).code()).isEqualTo(OK);
     }
   }

@@ -3,6 +3,7 @@ package io.quorate.node;
 import static io.quorate.node.NodeFixture.awaitAsserted;
 import static io.quorate.node.NodeFixture.body;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
@@ -11,6 +12,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -142,6 +144,75 @@ class FlowsTest extends ThreeNodeFixture {
                     quorate.succeed("queue show g.orders") + quorate.succeed("queue show g.parked"))
                 .contains("user 'guest', closed connections from 127.0.0.1 (default) 3 ")
                 .contains("dead letters of queue 'g.orders' (default) 3 "));
+  }
+
+  /** The rate of each route, by its ends. */
+  private Map<String, Double> rates(String centre) throws Exception {
+    Map<String, Double> rates = new HashMap<>();
+    for (JsonElement element :
+        api.get("quorate/v1/vhosts/%2F/map" + centre).getAsJsonArray("routes")) {
+      JsonObject route = element.getAsJsonObject();
+      rates.put(
+          route.get("from").getAsString() + " > " + route.get("to").getAsString(),
+          route.get("per_second").getAsDouble());
+    }
+    return rates;
+  }
+
+  @Test
+  void theMapHasTheCurrentRateOfEachHop() throws Exception {
+    channel.exchangeDeclare("m.rest", "fanout");
+    channel.exchangeDeclare(
+        "m.orders", "topic", false, false, Map.of("alternate-exchange", "m.rest"));
+    channel.exchangeDeclare("m.notify", "fanout");
+    for (String key : numbers(6)) {
+      channel.exchangeBind("m.notify", "m.orders", "key" + key);
+    }
+    declare("m.parked", null, List.of());
+    declare("m.copy", null, List.of());
+    declare(
+        "m.mail",
+        Map.of(
+            "x-message-ttl",
+            0,
+            "x-dead-letter-exchange",
+            "",
+            "x-dead-letter-routing-key",
+            "m.parked"),
+        List.of());
+    channel.queueBind("m.mail", "m.notify", "");
+    api.succeed(
+        "PUT",
+        "parameters/shovel/%2F/m.shovel",
+        "{'value':{'src-uri':'amqp://','src-queue':'m.parked','dest-uri':'amqp://','dest-queue':'m.copy'}}");
+    String between = "exchange:m.orders > exchange:m.notify";
+    String intoQueue = "exchange:m.notify > queue:m.mail";
+    String[] others = {
+      "exchange:m.orders > exchange:m.rest",
+      "queue:m.mail > queue:m.parked",
+      "queue:m.parked > bridge:m.shovel",
+      "bridge:m.shovel > queue:m.copy"
+    };
+    try (Connection shop = connect(2, "shop")) {
+      Channel sending = shop.createChannel();
+      awaitAsserted(
+          () -> {
+            send(sending, "m.orders", "key1", 10);
+            send(sending, "m.orders", "other", 1);
+            Map<String, Double> rates = rates("?exchange=m.orders");
+            assertThat(rates).extractingByKeys(others).allMatch(rate -> rate > 0);
+            assertThat(rates.get(between)).isPositive();
+            assertThat(rates).doesNotContainKey("exchange: > queue:m.parked");
+            return assertThat(rates.get(intoQueue))
+                .isCloseTo(rates.get(between), withinPercentage(20));
+          });
+      assertThat(quorate.succeed("map --exchange m.orders"))
+          .containsPattern(
+              "exchange m.orders exchange m.notify binding [0-9.]+ (key\\d, ){5}key\\d\n")
+          .contains("queue m.mail queue m.parked dead letter");
+
+      awaitAsserted(() -> assertThat(rates("?exchange=m.orders").values()).containsOnly(0.0));
+    }
   }
 
   @Test

@@ -108,6 +108,8 @@ class MessageStoryTest extends ThreeNodeFixture {
             "published by user 'guest', AMQP 0-9-1 connection 'test' from 127.0.0.1:\\d+, through node 1, to the default exchange")
         .containsPattern(
             "delivered from queue 'a.parked' to user 'guest', AMQP 0-9-1 connection 'billing' from .*, through node 2")
+        .contains(
+            "The message is in no queue: it was acknowledged by a consumer of queue 'a.parked'.")
         .contains("The records reach back to")
         .doesNotContain("Gap:", "Note:");
     assertThat(stories(api, "queue=a.parked")).isEqualTo(stories(api, "id=order-4711"));
@@ -115,6 +117,42 @@ class MessageStoryTest extends ThreeNodeFixture {
     assertThat(stories(api, "routing-key=a.orders&until-ms=1")).isEmpty();
     assertThat(quorate.succeed("message find --queue a.orders --since 1h --limit 1"))
         .contains("order-4711", "Earlier messages may match too");
+  }
+
+  private void expectNow(String id, String sentence) {
+    awaitAsserted(
+        () ->
+            assertThat(objects(api.get("quorate/v1/messages?id=" + id), "stories"))
+                .map(story -> story.get("whereabouts").getAsString())
+                .containsExactly(sentence));
+  }
+
+  @Test
+  void oneSentenceSaysWhereTheMessageIsAndARetryPassesNoExchange() throws Exception {
+    declare("w.parked", null, List.of());
+    declare("w.orders", deadLettersTo("w.parked", "x-queue-type", "quorum"), List.of());
+    channel.exchangeDeclare("w.shop", "direct");
+    channel.queueBind("w.orders", "w.shop", "new");
+    send("w.shop", "new", "w-1");
+    send("w.shop", "typo", "w-2 ");
+    expectNow("w-1", "The message is waiting in queue 'w.orders'.");
+    expectNow("w-1%20", "The message is waiting in queue 'w.orders'.");
+    expectNow("w-2%20", "The message is in no queue: no queue was bound to receive it.");
+    expectNow("w-2", "The message is in no queue: no queue was bound to receive it.");
+
+    long held = tag(get(channel, "w.orders"));
+    expectNow("w-1", "The message is unacknowledged at a consumer of queue 'w.orders'.");
+    channel.basicReject(held, false);
+    expectNow("w-1", "The message is waiting in queue 'w.parked'.");
+
+    quorate.succeed("message retry w.parked --all --yes");
+    expectNow("w-1", "The message is waiting in queue 'w.orders'.");
+    assertThat(find("w-1"))
+        .containsOnlyOnce("to exchange")
+        .containsPattern("passed on by .*, directly to a queue");
+
+    quorate.succeed("queue purge w.orders --yes");
+    expectNow("w-1", "The message is in no queue: it went from queue 'w.orders' to the trash.");
   }
 
   @Test
@@ -226,8 +264,10 @@ class MessageStoryTest extends ThreeNodeFixture {
         "moved d.middle",
         "forwarded",
         "stored d.out");
-    assertThat(find("far")).contains("published again by shovel 'd'");
+    assertThat(find("far"))
+        .contains("passed on by shovel 'd'", "The message is waiting in queue 'd.out'.");
     expect("logged", "published", "stored d.log", "delivered d.log");
+    assertThat(find("logged")).contains("The message is in stream 'd.log'.");
   }
 
   @Test

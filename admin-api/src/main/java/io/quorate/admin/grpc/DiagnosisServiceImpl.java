@@ -7,6 +7,7 @@ import io.quorate.admin.service.diagnosis.ClusterAudit;
 import io.quorate.admin.service.diagnosis.ClusterReport;
 import io.quorate.admin.service.diagnosis.Doctor;
 import io.quorate.admin.service.flows.Flows;
+import io.quorate.admin.service.map.Cartographer;
 import io.quorate.admin.service.stories.MessageSearch;
 import io.quorate.admin.v1.DiagnosisServiceGrpc;
 import io.quorate.admin.v1.FindMessagesRequest;
@@ -33,6 +34,14 @@ record DiagnosisServiceImpl(Services services) implements Methods.Service {
             (request, call) ->
                 new MessageSearch(services, call.user(), call.gathering()).find(queryOf(request)))
         .add(DiagnosisServiceGrpc.getListFlowsMethod(), this::listFlows)
+        .addCopying(
+            DiagnosisServiceGrpc.getGetMapMethod(),
+            (request, call) ->
+                new Cartographer(
+                        services, call.user(), Replies.vhost(request.getVhost()), call.gathering())
+                    .draw(
+                        request.hasQueue() ? request.getQueue() : null,
+                        request.hasExchange() ? request.getExchange() : null))
         .add(
             DiagnosisServiceGrpc.getListFindingsMethod(),
             (request, call) -> new Doctor(services, call.user(), patient(call)).examine())

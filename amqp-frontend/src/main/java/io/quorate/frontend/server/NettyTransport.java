@@ -154,7 +154,7 @@ final class NettyTransport implements Transport {
   }
 
   private static QueueStats.Traffic traffic(Throughput bytes) {
-    return new QueueStats.Traffic(bytes.total(), bytes.perSecond(System.nanoTime()));
+    return new QueueStats.Traffic(bytes.total(), bytes.currentPerSecond(System.nanoTime()));
   }
 
   private void send(ByteBufWriter writer) {

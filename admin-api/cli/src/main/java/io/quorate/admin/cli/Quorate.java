@@ -25,6 +25,7 @@ import io.quorate.admin.cli.flow.ChannelCommand;
 import io.quorate.admin.cli.flow.ConnectionCommand;
 import io.quorate.admin.cli.flow.ConsumerCommand;
 import io.quorate.admin.cli.flow.ExchangeCommand;
+import io.quorate.admin.cli.flow.MapCommand;
 import io.quorate.admin.cli.queue.MessageCommand;
 import io.quorate.admin.cli.queue.QueueCommand;
 import io.quorate.admin.cli.queue.StreamCommand;
@@ -104,6 +105,7 @@ public final class Quorate extends RootCommand implements Runnable {
           ConsumerCommand.class,
           MessageCommand.class,
           TopCommand.class,
+          MapCommand.class,
           AuditCommand.class,
           DoctorCommand.class,
           ReportCommand.class,

@@ -89,8 +89,8 @@ final class Applications {
           String client = use.application().id();
           routes.add(
               use.application().kind() == Place.Kind.PUBLISHER
-                  ? new MapRoute(client, use.place().id(), "publish", List.of(), rate)
-                  : new MapRoute(use.place().id(), client, "delivery", List.of(), rate));
+                  ? new MapRoute(client, use.place().id(), "publish", List.of(), 0, rate)
+                  : new MapRoute(use.place().id(), client, "delivery", List.of(), 0, rate));
         });
     return routes;
   }

@@ -32,12 +32,13 @@ import org.jspecify.annotations.Nullable;
  * then asks for the figures of only those places. Its steps run one after the other.
  */
 public final class Cartographer {
+  private static final int MAX_KEYS = 100;
+
   private final Services services;
   private final UserDefinition user;
   private final String vhost;
   private final Gathering gathering;
   private final Map<Place, Figures> figures = new HashMap<>();
-  private final Map<Way, Double> bindingRates = new HashMap<>();
 
   /**
    * @param gathering for each of the two rounds of questions to the nodes
@@ -48,6 +49,16 @@ public final class Cartographer {
     this.user = user;
     this.vhost = vhost;
     this.gathering = gathering;
+  }
+
+  /** Lets all nodes read the rates of this one. */
+  public static void offer(Services services) {
+    services
+        .reports()
+        .replyTo(
+            LocalRates.KIND,
+            request ->
+                CompletableFuture.completedFuture(LocalRates.read(services.broker(), request)));
   }
 
   /** Draws the surroundings of a queue or an exchange, or the virtual host if both are null. */
@@ -76,10 +87,12 @@ public final class Cartographer {
     Map<Place, Double> rates = new HashMap<>();
     for (Flow flow : busiest) {
       Place queue = queueOf(flow);
-      Stream.concat(
-              Stream.ofNullable(queue), Stream.ofNullable(flow.exchange()).map(Place::exchange))
+      // The ways of dead letters and bridges lead past the default exchange.
+      String exchange =
+          "".equals(flow.exchange()) && !isOfApplication(flow) ? null : flow.exchange();
+      Stream.concat(Stream.ofNullable(queue), Stream.ofNullable(exchange).map(Place::exchange))
           .forEach(place -> rates.merge(place, flow.perSecond(), Double::sum));
-      if (queue != null && "".equals(flow.exchange()) && isOfApplication(flow)) {
+      if (queue != null && "".equals(exchange)) {
         topology.addDefaultWay(queue);
       }
     }
@@ -124,32 +137,33 @@ public final class Cartographer {
             .filter(place -> place.kind() == Place.Kind.QUEUE)
             .flatMap(place -> Stream.ofNullable(services.catalog().queue(vhost, place.name())))
             .toList();
-    return services
-        .stats()
-        .of(queues, gathering)
-        .thenCombineAsync(
-            flows.through(vhost, queues),
-            (stats, used) -> {
-              stats.forEach(one -> figures.put(Place.queue(one.queue().name()), one));
-              return join(topology, shown, used);
+    CompletableFuture<List<Figures>> stats = services.stats().of(queues, gathering);
+    CompletableFuture<Flows.Found> used = flows.through(vhost, queues);
+    CompletableFuture<Map<Integer, LocalRates>> counted =
+        services.reports().all(LocalRates.KIND, LocalRates.request(vhost, queues), gathering);
+    return CompletableFuture.allOf(stats, used, counted)
+        .thenApplyAsync(
+            all -> {
+              stats.join().forEach(one -> figures.put(Place.queue(one.queue().name()), one));
+              return join(topology, shown, used.join(), counted.join());
             },
             services.executor());
   }
 
-  private FlowMap join(Topology topology, Set<Place> shown, Flows.Found used) {
+  private FlowMap join(
+      Topology topology, Set<Place> shown, Flows.Found used, Map<Integer, LocalRates> counted) {
+    WayRates rates = new WayRates(services.catalog(), topology, counted.values());
+    for (Place queue : rates.filledByName()) {
+      topology.addDefaultWay(queue);
+      shown.add(Place.DEFAULT_EXCHANGE);
+    }
     Applications applications = new Applications(user);
     for (Flow flow : used.flows()) {
       Place queue = queueOf(flow);
       String exchange = flow.exchange();
       Place entry = exchange == null ? queue : Place.exchange(exchange);
-      if (queue != null && exchange != null) {
-        if (exchange.isEmpty() && isOfApplication(flow)) {
-          topology.addDefaultWay(queue);
-          shown.add(Place.exchange(exchange));
-        }
-        Way way = new Way(Place.exchange(exchange), queue, Topology.BINDING);
-        bindingRates.merge(way, flow.perSecond(), Double::sum);
-      } else if (entry != null && shown.contains(entry) && isOfApplication(flow)) {
+      boolean isHop = queue != null && exchange != null;
+      if (!isHop && entry != null && shown.contains(entry) && isOfApplication(flow)) {
         applications.add(flow.client(), entry, flow.perSecond());
       }
     }
@@ -171,9 +185,15 @@ public final class Cartographer {
       places.add(describe(topology, place, shown));
       for (Way way : topology.waysOf(place)) {
         if (way.from().equals(place) && shown.contains(way.to())) {
+          Set<String> keys = topology.keysOf(way);
           routes.add(
               new MapRoute(
-                  place.id(), way.to().id(), way.kind(), topology.keysOf(way), rateOf(way)));
+                  place.id(),
+                  way.to().id(),
+                  way.kind(),
+                  keys.stream().limit(MAX_KEYS).toList(),
+                  keys.size(),
+                  rates.of(way)));
         }
       }
     }
@@ -181,7 +201,13 @@ public final class Cartographer {
         topology.places().stream()
             .filter(place -> !shown.contains(place) && !isUnusedBuiltIn(topology, place))
             .count();
-    return new FlowMap(places, routes, (int) hidden, used.silentNodes());
+    List<Integer> silent =
+        Stream.concat(
+                used.silentNodes().stream(), services.reports().nodesWithout(counted).stream())
+            .distinct()
+            .sorted()
+            .toList();
+    return new FlowMap(places, routes, (int) hidden, silent);
   }
 
   private MapPlace describe(Topology topology, Place place, Set<Place> shown) {
@@ -205,15 +231,5 @@ public final class Cartographer {
                 .filter(other -> !shown.contains(other))
                 .distinct()
                 .count());
-  }
-
-  private @Nullable Double rateOf(Way way) {
-    Figures source = figures.get(way.from());
-    QueueStats stats = source == null ? null : source.stats();
-    if (stats == null || !way.kind().equals(Topology.DEAD_LETTER)) {
-      return bindingRates.get(way);
-    }
-    QueueStats.Dropped.Rates deaths = stats.dropped().perSecond();
-    return deaths.expired() + deaths.overLength() + deaths.overDeliveryLimit() + deaths.rejected();
   }
 }

@@ -38,9 +38,15 @@ public record FlowMap(
    *
    * @param kind {@code publish}, {@code binding}, {@code alternate}, {@code dead_letter}, {@code
    *     bridge} or {@code delivery}
-   * @param keys the first routing keys
+   * @param keys the first 100 of its routing keys
+   * @param keyCount how many routing keys it has
    * @param perSecond null if nothing counts the messages on this way
    */
   public record MapRoute(
-      String from, String to, String kind, List<String> keys, @Nullable Double perSecond) {}
+      String from,
+      String to,
+      String kind,
+      List<String> keys,
+      int keyCount,
+      @Nullable Double perSecond) {}
 }

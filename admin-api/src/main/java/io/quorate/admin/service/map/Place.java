@@ -19,6 +19,8 @@ record Place(Kind kind, String name) {
     }
   }
 
+  static final Place DEFAULT_EXCHANGE = exchange("");
+
   static Place queue(String name) {
     return new Place(Kind.QUEUE, name);
   }

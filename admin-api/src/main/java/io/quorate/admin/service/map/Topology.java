@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -29,17 +30,18 @@ final class Topology {
   record Way(Place from, Place to, String kind) {}
 
   static final String BINDING = "binding";
+  static final String ALTERNATE = "alternate";
+  static final String BRIDGE = "bridge";
   static final String DEAD_LETTER = "dead_letter";
 
   private static final Pattern LOCAL_URI = Pattern.compile("amqps?://(?:/([^?]*))?");
-  private static final int MAX_KEYS = 4;
 
   private final String vhost;
 
   /** With the type of an exchange or a queue, or the state of a bridge. */
   private final Map<Place, String> places = new LinkedHashMap<>();
 
-  private final Map<Way, List<String>> keys = new HashMap<>();
+  private final Map<Way, Set<String>> keys = new HashMap<>();
   private final Map<Place, List<Way>> ways = new HashMap<>();
 
   Topology(Catalog catalog, String vhost, List<Bridges.Status> bridges) {
@@ -63,7 +65,7 @@ final class Topology {
 
   private void addAlternate(ExchangeDefinition exchange, @Nullable String other) {
     if (other != null) {
-      add(Place.exchange(exchange.name()), Place.exchange(other), "alternate", null);
+      add(Place.exchange(exchange.name()), Place.exchange(other), ALTERNATE, null);
     }
   }
 
@@ -72,7 +74,7 @@ final class Topology {
     String exchange = settings.deadLetterExchange();
     String key = settings.deadLetterRoutingKey();
     Place from = Place.queue(queue.name());
-    if ("".equals(exchange) && key != null) {
+    if ("".equals(exchange) && key != null && has(Place.queue(key))) {
       add(from, Place.queue(key), DEAD_LETTER, null);
     } else if (exchange != null) {
       add(from, Place.exchange(exchange), DEAD_LETTER, key);
@@ -85,8 +87,8 @@ final class Topology {
     Place bridge = new Place(Place.Kind.BRIDGE, status.name());
     places.put(bridge, status.state().name().toLowerCase(Locale.ROOT));
     Place source = isShovel ? end(details, "src_") : remote(details.getOrDefault("uri", ""));
-    add(source, bridge, "bridge", null);
-    add(bridge, end(details, isShovel ? "dest_" : ""), "bridge", null);
+    add(source, bridge, BRIDGE, null);
+    add(bridge, end(details, isShovel ? "dest_" : ""), BRIDGE, null);
   }
 
   /** A federation link has no prefix, and always ends here. */
@@ -126,7 +128,7 @@ final class Topology {
 
   /** Publishers can reach each queue by its name, but only the ways in use are worth a line. */
   void addDefaultWay(Place queue) {
-    add(Place.exchange(""), queue, BINDING, null);
+    add(Place.DEFAULT_EXCHANGE, queue, BINDING, null);
   }
 
   private void add(Place from, Place to, String kind, @Nullable String key) {
@@ -134,15 +136,15 @@ final class Topology {
       return;
     }
     Way way = new Way(from, to, kind);
-    List<String> known = keys.get(way);
+    Set<String> known = keys.get(way);
     if (known == null) {
-      known = new ArrayList<>(1);
+      known = new LinkedHashSet<>(2);
       keys.put(way, known);
       Stream.of(from, to)
           .distinct()
           .forEach(end -> ways.computeIfAbsent(end, none -> new ArrayList<>()).add(way));
     }
-    if (key != null && !key.isEmpty() && known.size() < MAX_KEYS) {
+    if (key != null && !key.isEmpty()) {
       known.add(key);
     }
   }
@@ -164,7 +166,7 @@ final class Topology {
     return ways.getOrDefault(place, List.of());
   }
 
-  List<String> keysOf(Way way) {
-    return keys.getOrDefault(way, List.of());
+  Set<String> keysOf(Way way) {
+    return keys.getOrDefault(way, Set.of());
   }
 }

@@ -74,7 +74,32 @@ public final class MessageSearch {
   }
 
   public CompletableFuture<Stories> find(Query query) {
-    RecordSearch.Lookup lookup = lookupOf(query);
+    RecordSearch.Lookup asked = lookupOf(query);
+    CompletableFuture<Stories> found = find(query, asked);
+    for (String text : otherSpellings(asked)) {
+      RecordSearch.Lookup other =
+          new RecordSearch.Lookup(
+              asked.field(), text, asked.vhosts(), asked.untilMs(), asked.limit());
+      found =
+          found.thenCompose(
+              some ->
+                  some.stories().isEmpty() && !some.hasMore()
+                      ? find(query, other)
+                      : completedFuture(some));
+    }
+    return found;
+  }
+
+  /** Nobody sees a space at the end of an id, whether it was pasted or published with it. */
+  private static List<String> otherSpellings(RecordSearch.Lookup lookup) {
+    String bare = lookup.text().strip();
+    boolean isId = lookup.field() == Field.MESSAGE_ID || lookup.field() == Field.CORRELATION_ID;
+    return (isId ? Stream.of(bare, bare + " ") : Stream.of(bare))
+        .filter(text -> !bare.isEmpty() && !text.equals(lookup.text()))
+        .toList();
+  }
+
+  private CompletableFuture<Stories> find(Query query, RecordSearch.Lookup lookup) {
     int limit = query.limit() == 0 ? DEFAULT_LIMIT : (int) query.limit();
     return nodes
         .run(RecordSearch.of(lookup, query.sinceMs()))
@@ -227,7 +252,15 @@ public final class MessageSearch {
 
   private CompletableFuture<?> tell(List<Plot> plots, Map<Long, KnownQueue> queues) {
     Sight sight = new Sight(services, user, queues);
-    Narrator narrator = new Narrator(user, queues, nodes.nodes());
+    Set<Long> streams =
+        queues.keySet().stream()
+            .flatMap(id -> Stream.ofNullable(services.catalog().queue(id)))
+            .filter(QueueDefinition::isStream)
+            .map(stream -> stream.ref().id())
+            .collect(Collectors.toSet());
+    Whereabouts whereabouts =
+        new Whereabouts(queues, streams, services.broker().records().timeMs());
+    Narrator narrator = new Narrator(user, queues, nodes.nodes(), whereabouts);
     CompletableFuture<?> done = completedFuture(null);
     for (Plot plot : plots) {
       done =

@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
  * @param nodes the node that has each record
  */
 record Narrator(
-    UserDefinition user, Map<Long, KnownQueue> queues, Map<MessageRecord, Integer> nodes) {
+    UserDefinition user,
+    Map<Long, KnownQueue> queues,
+    Map<MessageRecord, Integer> nodes,
+    Whereabouts whereabouts) {
 
   /**
    * @param visible the chapters that the user may see; at least one
@@ -64,6 +67,7 @@ record Narrator(
     return new Story(
         publication == null ? "" : publication.text(MessageRecord.MESSAGE_ID),
         publication == null ? "" : publication.text(MessageRecord.CORRELATION_ID),
+        whereabouts.of(plot, visible, missingFrom(plot).isEmpty()),
         steps,
         notes);
   }
@@ -145,7 +149,8 @@ record Narrator(
     String removed = (isKept ? "removed from " : "dropped by ") + queue;
     return switch (record.kind()) {
       case PUBLISHED -> "published by " + client + route(record);
-      case FORWARDED -> "published again by " + client + route(record);
+      case FORWARDED ->
+          (isDirect(record) ? "passed on by " : "published again by ") + client + route(record);
       case NOT_CONFIRMED ->
           "not confirmed: a queue or the quota of the virtual host has refused it, or its"
               + " transaction had no effect";
@@ -192,7 +197,25 @@ record Narrator(
     };
   }
 
-  private static String route(MessageRecord record) {
+  /** Whether its sender has named the queue, so that the routing key has played no part. */
+  private boolean isDirect(MessageRecord publication) {
+    KnownQueue queue = queues.get(publication.queueId());
+    boolean hasOtherKey =
+        queue != null
+            && !publication.wasErased()
+            && !queue.name().equals(publication.text(MessageRecord.ROUTING_KEY));
+    return publication.text(MessageRecord.EXCHANGE).isEmpty()
+        && publication.amount() == 1
+        && (publication.kind() == RecordKind.FORWARDED || hasOtherKey);
+  }
+
+  private String route(MessageRecord record) {
+    if (isDirect(record)) {
+      return ", directly to a queue"
+          + (record.wasErased()
+              ? ""
+              : ", with routing key '" + record.text(MessageRecord.ROUTING_KEY) + "'");
+    }
     String exchange = record.text(MessageRecord.EXCHANGE);
     return ", to %s%s; %s"
         .formatted(

@@ -38,7 +38,7 @@ record Plot(List<Chapter> chapters) {
       return records.stream().anyMatch(record -> record.kind().shape() == shape);
     }
 
-    private boolean endsInTrash() {
+    boolean endsInTrash() {
       return has(Shape.TRASH)
           || records.stream()
               .anyMatch(

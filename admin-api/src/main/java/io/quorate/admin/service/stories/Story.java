@@ -7,11 +7,16 @@ import org.jspecify.annotations.Nullable;
  * What has happened to one message, as far as a user may see it.
  *
  * @param messageId empty without one, or if its publication is not recorded; as the next
+ * @param whereabouts one sentence that says where the message is now
  * @param steps one queue after the other, in the order in which the message has reached them
  * @param notes a sentence for each step that the records lack
  */
 public record Story(
-    String messageId, String correlationId, List<StoryStep> steps, List<String> notes) {
+    String messageId,
+    String correlationId,
+    String whereabouts,
+    List<StoryStep> steps,
+    List<String> notes) {
 
   /**
    * @param timeMs in milliseconds since 1970

@@ -57,7 +57,7 @@ public final class MessageTap {
     if (firehose != null && firehose.wants(vhost(), message)) {
       firehose.onPublished(watch().client(), message, queues);
     }
-    return watch().onRouted(message, queues, false);
+    return watch().onRouted(message, message.getExchange(), queues, false);
   }
 
   /** Returns null unless the message has a span. Else the result takes the answer of its queues. */

@@ -73,21 +73,31 @@ public final class ClientWatch {
   }
 
   public void count(MessageEvent event, int count) {
-    vhost.add(event, count);
-    traffic().add(event, count, System.nanoTime());
+    long nanoTime = System.nanoTime();
+    vhost.add(event, count, nanoTime);
+    traffic().add(event, count, nanoTime);
   }
 
   // ---- publishing
 
   /** Counts a message in the rates of its virtual host, its exchange and this client. */
   public void countPublished(Message message, List<QueueRef> queues) {
-    vhost.onPublished(message.getExchange(), queues.size());
-    countFlow(message, queues);
+    long nanoTime = System.nanoTime();
+    vhost.onPublished(message.getExchange(), queues.size(), nanoTime);
+    traffic().onPublished(message.getExchange(), queues, nanoTime);
   }
 
-  /** As {@link #countPublished}, for a message that has passed no exchange. */
-  public void countFlow(Message message, List<QueueRef> queues) {
-    traffic().onPublished(message.getExchange(), queues, System.nanoTime());
+  /**
+   * Counts a message that is sent to a queue by its name, whatever exchange it once came through.
+   *
+   * @param isPublish whether it counts in the rates of its virtual host and of the default exchange
+   */
+  public void countDirect(List<QueueRef> queues, boolean isPublish) {
+    long nanoTime = System.nanoTime();
+    if (isPublish) {
+      vhost.onPublished("", queues.size(), nanoTime);
+    }
+    traffic().onSentDirectly(queues, nanoTime);
   }
 
   /**
@@ -107,12 +117,14 @@ public final class ClientWatch {
   /**
    * Notes that a routed message is on its way, and returns it with its mark.
    *
+   * @param exchange that has routed it; empty if it was sent to a queue by its name
    * @param isFromQueue whether it has left a queue of this cluster, so that its story goes on
    */
-  public Message onRouted(Message message, List<QueueRef> queues, boolean isFromQueue) {
+  public Message onRouted(
+      Message message, String exchange, List<QueueRef> queues, boolean isFromQueue) {
     if (queues.isEmpty()) {
       node.unroutableKeys()
-          .add(client, message.getExchange(), message.getRoutingKey(), System.currentTimeMillis());
+          .add(client, exchange, message.getRoutingKey(), System.currentTimeMillis());
     }
     if (!records.isOn()) {
       return message;
@@ -129,11 +141,7 @@ public final class ClientWatch {
             NO_POSITION,
             queues.size(),
             client,
-            List.of(
-                message.getExchange(),
-                message.getRoutingKey(),
-                ids.messageId(),
-                ids.correlationId())));
+            List.of(exchange, message.getRoutingKey(), ids.messageId(), ids.correlationId())));
     return marked;
   }
 
@@ -165,8 +173,9 @@ public final class ClientWatch {
   public void onDelivered(
       QueueDefinition queue, Delivery delivery, boolean isGet, boolean isAutoAck) {
     MessageEvent way = MessageEvent.ofDelivery(isGet, isAutoAck);
-    vhost.add(way, 1);
-    traffic().onDelivered(way, queue.ref().id(), System.nanoTime());
+    long nanoTime = System.nanoTime();
+    vhost.add(way, 1, nanoTime);
+    traffic().onDelivered(way, queue.ref().id(), nanoTime);
     if (delivery.getRedelivered()) {
       count(MessageEvent.REDELIVER, 1);
     }

@@ -43,7 +43,7 @@ public final class StreamTraffic {
     int records = entries.records();
     long startNanos = context.nanoClock().getAsLong();
     context.metrics().appended(records);
-    counts.add(MessageEvent.PUBLISH, records);
+    counts.add(MessageEvent.PUBLISH, records, System.nanoTime());
     flowControl.pauseIfBrokerIsFull();
     Completion answer =
         holding(
@@ -52,7 +52,7 @@ public final class StreamTraffic {
               context.metrics().publishAnswered(context.nanoClock().getAsLong() - startNanos);
               if (outcome == Outcome.ACCEPTED) {
                 context.metrics().appendConfirmed(records);
-                counts.add(MessageEvent.CONFIRM, records);
+                counts.add(MessageEvent.CONFIRM, records, System.nanoTime());
               } else {
                 context.metrics().refused(records);
               }
@@ -101,6 +101,6 @@ public final class StreamTraffic {
 
   public void onDelivered(int records) {
     context.metrics().deliveredInChunk(records);
-    counts.add(MessageEvent.DELIVER_NO_ACK, records);
+    counts.add(MessageEvent.DELIVER_NO_ACK, records, System.nanoTime());
   }
 }

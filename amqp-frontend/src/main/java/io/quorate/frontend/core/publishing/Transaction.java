@@ -6,6 +6,7 @@ import io.quorate.frontend.core.routing.NeededRights;
 import io.quorate.message.v1.Feedback;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.RoutedQueues;
 import io.quorate.raftqueue.api.message.Commit;
 import io.quorate.raftqueue.api.message.Messages;
 import io.quorate.raftqueue.api.message.PublishOptions;
@@ -83,7 +84,8 @@ public final class Transaction {
             + held.sizeBytes()
             + held.rights().extraBytes()
             + Character.BYTES * names
-            + QUEUE_BYTES * held.queues().size();
+            + QUEUE_BYTES * held.queues().size()
+            + RoutedQueues.bytesOfWay(held.queues());
     messageBytes += bytes;
     flowControl.addTransactionBytes(bytes);
   }

@@ -58,9 +58,13 @@ public final class Intake {
 
     private final boolean isFromQueue;
 
-    private Admitted(Commit.Publish publish, boolean isFromQueue) {
+    /** Whether it goes to a queue by its name. The exchange that it names has not routed it. */
+    private final boolean isDirect;
+
+    private Admitted(Commit.Publish publish, boolean isFromQueue, boolean isDirect) {
       this.publish = publish;
       this.isFromQueue = isFromQueue;
+      this.isDirect = isDirect;
     }
 
     public Message message() {
@@ -76,7 +80,12 @@ public final class Intake {
       return new Admitted(
           new Commit.Publish(
               message(), publish.options(), queues(), publish.needsRoom(), publish.isMoved(), true),
-          isFromQueue);
+          isFromQueue,
+          isDirect);
+    }
+
+    private Admitted sentDirectly() {
+      return new Admitted(needingQueues().publish, isFromQueue, true);
     }
   }
 
@@ -198,7 +207,7 @@ public final class Intake {
     PublishedMessage published = published(message);
     published.validate();
     Router.requireSender(sender.access(), sender.user(), published);
-    return asPublished(message, published, source, List.of(target)).needingQueues();
+    return asPublished(message, published, source, List.of(target)).sentDirectly();
   }
 
   /**
@@ -227,7 +236,7 @@ public final class Intake {
             null,
             PublishOptions.group(headers.get(PublishOptions.GROUP)));
     return admit(copy, options, List.of(target), false, purpose.has(Rule.MAY_BE_MOVED))
-        .needingQueues();
+        .sentDirectly();
   }
 
   /** Throws unless the user may publish a message with the {@code user-id} of this one. */
@@ -238,7 +247,7 @@ public final class Intake {
 
   /** Admits a numbered message to a transit queue, which has no rules for it. */
   public Admitted toTransit(Message numbered, QueueRef transit) {
-    return admit(numbered, PublishOptions.NONE, List.of(transit), false, true).needingQueues();
+    return admit(numbered, PublishOptions.NONE, List.of(transit), false, true).sentDirectly();
   }
 
   /** Cancels the delayed messages with a key, in a queue that the user may read. */
@@ -303,7 +312,8 @@ public final class Intake {
             queues,
             purpose.has(Rule.FILLS_QUEUE),
             isMoved || purpose.has(Rule.MAY_BE_MOVED)),
-        isFromQueue);
+        isFromQueue,
+        false);
   }
 
   private PublishOptions againstDuplicates(PublishOptions options) {
@@ -411,14 +421,21 @@ public final class Intake {
     return purpose.has(Rule.IS_UNWATCHED)
         ? admitted.publish
         : admitted.publish.withMessage(
-            watch.onRouted(admitted.message(), admitted.queues(), admitted.isFromQueue));
+            watch.onRouted(
+                admitted.message(),
+                admitted.isDirect ? "" : admitted.message().getExchange(),
+                admitted.queues(),
+                admitted.isFromQueue));
   }
 
   private void count(Admitted sent) {
-    if (purpose.has(Rule.IS_COUNTED)) {
+    if (purpose.has(Rule.IS_UNWATCHED)) {
+      return;
+    }
+    if (sent.isDirect) {
+      watch.countDirect(sent.queues(), purpose.has(Rule.IS_COUNTED));
+    } else {
       watch.countPublished(sent.message(), sent.queues());
-    } else if (!purpose.has(Rule.IS_UNWATCHED)) {
-      watch.countFlow(sent.message(), sent.queues());
     }
   }
 }

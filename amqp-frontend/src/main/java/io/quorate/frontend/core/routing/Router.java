@@ -15,6 +15,7 @@ import io.quorate.raftqueue.api.catalog.KeyHeaders;
 import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.RoutedQueues;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.settings.SettingValues;
@@ -203,7 +204,7 @@ public final class Router {
   /** Those of the queues of a message that still exist when its transaction is committed. */
   public List<QueueRef> existing(List<QueueRef> queues) {
     Catalog catalog = broker.catalog();
-    return queues.stream().filter(queue -> catalog.queue(queue.id()) != null).toList();
+    return RoutedQueues.filter(queues, queue -> catalog.queue(queue.id()) != null);
   }
 
   /** This node may not know a new queue or binding yet: the catalog is refreshed now and then. */

@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogResult;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.RoutedQueues;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.login.Login;
@@ -341,7 +342,7 @@ public interface Broker {
   default List<QueueRef> withoutLost(List<QueueRef> queues) {
     for (int i = 0; i < queues.size(); i++) {
       if (!queues.get(i).replicated() && isLost(queues.get(i))) {
-        return queues.stream().filter(queue -> queue.replicated() || !isLost(queue)).toList();
+        return RoutedQueues.filter(queues, queue -> queue.replicated() || !isLost(queue));
       }
     }
     return queues;

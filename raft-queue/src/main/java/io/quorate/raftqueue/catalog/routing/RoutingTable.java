@@ -6,6 +6,8 @@ import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.RoutedMessage;
+import io.quorate.raftqueue.api.catalog.RoutedQueues;
+import io.quorate.raftqueue.api.catalog.RoutedQueues.Crossing;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -14,6 +16,7 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -208,7 +211,8 @@ public final class RoutingTable {
    */
   private List<QueueRef> walk(
       ExchangeNode start, List<String> routingKeys, MessageView view, List<Routes> found) {
-    Set<QueueRef> reached = new LinkedHashSet<>();
+    Map<QueueRef, String> reached = new LinkedHashMap<>();
+    Set<Crossing> crossings = new LinkedHashSet<>();
     Set<Stop> seen = new HashSet<>();
     Deque<Stop> pending = new ArrayDeque<>();
     Stop first = new Stop(start, routingKeys);
@@ -219,22 +223,37 @@ public final class RoutingTable {
         found.clear();
         match(stop.exchange(), stop.routingKeys(), view, found);
       }
+      String here = stop.exchange().name();
       for (Routes routes : stop.routingKeys().size() == 1 ? found : distinct(found)) {
         view.onSteps(
             routes.queues().size() + (long) routes.exchanges().size() * stop.routingKeys().size());
-        reached.addAll(routes.queues());
+        for (QueueRef queue : routes.queues()) {
+          reached.putIfAbsent(queue, here);
+        }
         for (Forward next : routes.exchanges()) {
           if (next.template() == null || seen.size() < MAX_STOPS) {
-            visit(new Stop(next.exchange(), next.keys(stop.routingKeys(), view)), seen, pending);
+            Stop to = new Stop(next.exchange(), next.keys(stop.routingKeys(), view));
+            if (visit(to, seen, pending)) {
+              note(new Crossing(here, next.exchange().name(), false), crossings);
+            }
           }
         }
       }
       ExchangeNode alternate = found.isEmpty() ? alternateOf(stop.exchange()) : null;
-      if (alternate != null) {
-        visit(new Stop(alternate, stop.routingKeys()), seen, pending);
+      if (alternate != null && visit(new Stop(alternate, stop.routingKeys()), seen, pending)) {
+        note(new Crossing(here, alternate.name(), true), crossings);
       }
     }
-    return List.copyOf(reached);
+    List<QueueRef> all = List.copyOf(reached.keySet());
+    return crossings.isEmpty()
+        ? all
+        : new RoutedQueues(all, List.copyOf(reached.values()), List.copyOf(crossings));
+  }
+
+  private static void note(Crossing crossing, Set<Crossing> crossings) {
+    if (crossings.size() < RoutedQueues.MAX_CROSSINGS) {
+      crossings.add(crossing);
+    }
   }
 
   /** Many keys of a message can match the same bindings. */
@@ -243,10 +262,9 @@ public final class RoutingTable {
     return found.stream().filter(seen::add).toList();
   }
 
-  private static void visit(Stop next, Set<Stop> seen, Deque<Stop> pending) {
-    if (!next.routingKeys().isEmpty() && seen.add(next)) {
-      pending.add(next);
-    }
+  /** Returns whether the message goes there. */
+  private static boolean visit(Stop next, Set<Stop> seen, Deque<Stop> pending) {
+    return !next.routingKeys().isEmpty() && seen.add(next) && pending.add(next);
   }
 
   /** Null if the alternate exchange does not exist: the message is unroutable. */

@@ -15,6 +15,7 @@ import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.Remnant;
+import io.quorate.raftqueue.api.catalog.RoutedQueues;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.memory.VhostBytes;
 import io.quorate.raftqueue.api.message.Completion;
@@ -24,6 +25,7 @@ import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.api.message.PublishOptions.Number.Origin;
 import io.quorate.raftqueue.api.stats.Client;
+import io.quorate.raftqueue.api.stats.ClientTraffic;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.client.JoinedCompletion;
 import io.quorate.raftqueue.cluster.peer.ClusterClock;
@@ -165,13 +167,15 @@ public final class DeadLetterForwarder {
       done.accept(Fate.UNWANTED);
       return;
     }
-    List<QueueRef> targets = queues.stream().filter(to -> !isCycle(to, formatted)).toList();
+    List<QueueRef> targets = RoutedQueues.filter(queues, to -> !isCycle(to, formatted));
     if (targets.isEmpty()) {
       if (!queues.isEmpty()) {
+        countFlow(source, route, targets);
         done.accept(lost(source, exchange, Fate.CYCLE, "it would go round in a cycle"));
       } else if (route.getIsAtLeastOnce()) {
         done.accept(Fate.UNWANTED);
       } else {
+        countFlow(source, route, targets);
         done.accept(lost(source, exchange, Fate.UNROUTABLE, "no queue is bound"));
       }
       return;
@@ -214,7 +218,7 @@ public final class DeadLetterForwarder {
             return; // the node stops
           }
           if (outcome == Outcome.ACCEPTED) {
-            countFlow(source, exchange, targets);
+            countFlow(source, route, targets);
           }
           if (outcome == Outcome.ACCEPTED && isRetainedWill(source)) {
             sendLateCopy(source.vhost(), formatted, targets, done);
@@ -230,16 +234,16 @@ public final class DeadLetterForwarder {
   }
 
   /** So a queue that fills with dead letters shows where they come from. */
-  private void countFlow(QueueDefinition source, String exchange, List<QueueRef> targets) {
+  private void countFlow(QueueDefinition source, LetterRoute route, List<QueueRef> targets) {
     boolean isWill = source.role() == QueueRole.WILL; // each has a queue of its own
-    String kind = isWill ? "MQTT wills" : "dead letters of queue";
+    String kind = isWill ? "MQTT wills" : Client.DEAD_LETTERS;
     Client from = Client.of(catalog, source.vhost(), kind, isWill ? "" : source.declaredName());
-    broker
-        .get()
-        .messageCounts()
-        .clients()
-        .ofUnconnected(from)
-        .onPublished(exchange, targets, System.nanoTime());
+    ClientTraffic traffic = broker.get().messageCounts().clients().ofUnconnected(from);
+    if (route.getExchange().isEmpty() && route.hasRoutingKey()) { // the setting names the queue
+      traffic.onSentDirectly(targets, System.nanoTime());
+    } else {
+      traffic.onPublished(route.getExchange(), targets, System.nanoTime());
+    }
   }
 
   /** A shard refuses a message that does not fit into one operation together with its targets. */

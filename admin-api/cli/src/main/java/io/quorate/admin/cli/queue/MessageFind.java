@@ -77,6 +77,7 @@ final class MessageFind {
   static void print(FindMessagesResponse found, PrintWriter out) {
     for (FindMessagesResponse.Story story : found.getStoriesList()) {
       out.println(PlainText.printable(title(story)));
+      out.println("  " + PlainText.printable(story.getWhereabouts()));
       for (FindMessagesResponse.Step step : story.getStepsList()) {
         String time = TIME.format(Instant.ofEpochMilli(step.getTimeMs()));
         out.println("  " + time + "  " + PlainText.printable(step.getText()));

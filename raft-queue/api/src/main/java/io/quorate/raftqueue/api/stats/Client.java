@@ -26,6 +26,9 @@ public record Client(
     int channel,
     String name) {
 
+  /** The protocol of the client that stands for the dead letters of the queue of its name. */
+  public static final String DEAD_LETTERS = "dead letters of queue";
+
   private static final long NO_VHOST = Long.MIN_VALUE;
   private static final String CLOSED = "closed connections";
 

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 
@@ -91,15 +92,15 @@ public final class MessageCounts {
       OF_VHOSTS.forEach(event -> counters[event.ordinal()] = new Counter());
     }
 
-    public void add(MessageEvent event, int count) {
-      counters[event.ordinal()].total.add(count);
+    public void add(MessageEvent event, int count, long nanoTime) {
+      counters[event.ordinal()].add(count, nanoTime);
     }
 
     /**
      * @param queues that the message goes to
      */
-    public void onPublished(String exchange, int queues) {
-      add(MessageEvent.PUBLISH, 1);
+    public void onPublished(String exchange, int queues, long nanoTime) {
+      add(MessageEvent.PUBLISH, 1, nanoTime);
       OfExchange counts = exchanges.get(exchange);
       if (counts == null) {
         if (exchanges.size() >= searchAt) {
@@ -107,8 +108,8 @@ public final class MessageCounts {
         }
         counts = exchanges.computeIfAbsent(exchange, key -> new OfExchange());
       }
-      counts.in.total.increment();
-      counts.out.total.add(queues);
+      counts.in.add(1, nanoTime);
+      counts.out.add(queues, nanoTime);
     }
 
     /** By label. */
@@ -149,17 +150,33 @@ public final class MessageCounts {
     }
   }
 
-  /** Counting reads no clock: a sample ends when the counter is read. */
+  /** Many threads count, so they take the lock of the sample only once in a while. */
   private static final class Counter {
+    private static final long HAND_OVER_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
     final LongAdder total = new LongAdder();
-    private long readNanos = System.nanoTime();
-    private final Throughput sampled = new Throughput(readNanos);
+
+    /** What the sample lacks was counted shortly after this time. */
+    private volatile long handedOverNanos = System.nanoTime();
+
+    private final Throughput sampled = new Throughput(handedOverNanos);
+
+    void add(int count, long nanoTime) {
+      if (nanoTime - handedOverNanos >= HAND_OVER_NANOS) {
+        handOver(nanoTime);
+      }
+      total.add(count);
+    }
+
+    private synchronized void handOver(long nanoTime) {
+      sampled.add(total.sum() - sampled.total(), handedOverNanos);
+      handedOverNanos = nanoTime;
+    }
 
     synchronized QueueStats.Traffic read() {
       long nanoTime = System.nanoTime();
-      sampled.add(total.sum() - sampled.total(), readNanos);
-      readNanos = nanoTime;
-      return new QueueStats.Traffic(sampled.total(), sampled.perSecond(nanoTime));
+      handOver(nanoTime);
+      return new QueueStats.Traffic(sampled.total(), sampled.currentPerSecond(nanoTime));
     }
   }
 }

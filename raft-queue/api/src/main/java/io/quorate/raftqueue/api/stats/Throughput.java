@@ -16,6 +16,9 @@ public final class Throughput {
   private long beginNanos;
   private double perSecond;
 
+  /** Whether nothing was counted in the last five seconds of the last complete sample. */
+  private boolean hasEndedQuietly;
+
   public Throughput(long nanoTime) {
     this.beginNanos = nanoTime;
   }
@@ -45,6 +48,7 @@ public final class Throughput {
         (total - atBegin)
             * (double) TimeUnit.SECONDS.toNanos(1)
             / Math.max(1, nanoTime - beginNanos);
+    hasEndedQuietly = nanoTime - beginNanos >= 2 * SAMPLE_NANOS;
     atBegin = total;
     beginNanos = nanoTime;
   }
@@ -53,8 +57,15 @@ public final class Throughput {
     return total;
   }
 
+  /** A sample lasts until the next count or reading, so rare events have a rate too. */
   public double perSecond(long nanoTime) {
     add(0, nanoTime);
     return perSecond;
+  }
+
+  /** As {@link #perSecond}, but what has ended has no rate, however late somebody reads it. */
+  public double currentPerSecond(long nanoTime) {
+    add(0, nanoTime);
+    return hasEndedQuietly ? 0 : perSecond;
   }
 }

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.api.stats;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +24,7 @@ public final class TrafficByClient {
     }
   }
 
-  /** A flow takes about 160 bytes. */
+  /** A flow takes about 170 bytes. */
   static final int SHARED_FLOWS = 32_768;
 
   static final int MAX_UNCONNECTED = 1_024;
@@ -86,6 +87,17 @@ public final class TrafficByClient {
         traffic.readFlows(isWayChosen, nanoTime, reader);
       }
     }
+  }
+
+  /** The messages of some clients that take each hop per second. */
+  public Map<Hop, Double> readHops(Predicate<Client> isChosen, long nanoTime) {
+    Map<Hop, Double> rates = new HashMap<>();
+    for (ClientTraffic traffic : all()) {
+      if (isChosen.test(traffic.client())) {
+        traffic.addHopsTo(rates, nanoTime);
+      }
+    }
+    return rates;
   }
 
   private synchronized List<ClientTraffic> all() {

@@ -1,8 +1,11 @@
 package io.quorate.raftqueue.api.stats;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.entry;
 
 import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.RoutedQueues;
+import io.quorate.raftqueue.api.catalog.RoutedQueues.Crossing;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -41,6 +44,42 @@ class TrafficByClientTest {
         .containsExactlyInAnyOrder(
             new Flow(client("a", 1), "x", Flow.ANY_QUEUE, 6_002, 1_000),
             new Flow(client("a", 1), "x", 7, 6_002, 1_000));
+  }
+
+  @Test
+  void aBurstThatHasEndedHasNoRateHoweverLateItIsRead() {
+    ClientTraffic traffic = node.open(client("a", 1));
+    for (int i = 0; i < 4_000; i++) {
+      traffic.onPublished("x", queue(7), 0);
+    }
+
+    assertThat(node.readHops(any -> true, 40 * SECOND))
+        .containsExactly(entry(new Hop("x", 7, null, false), 0.0));
+    assertThat(flows(40 * SECOND)).map(Flow::perSecond).containsExactly(0.0, 0.0);
+  }
+
+  @Test
+  void eachHopHasTheMessagesThatTakeIt() {
+    ClientTraffic traffic = node.open(client("a", 1));
+    List<QueueRef> throughNotify =
+        new RoutedQueues(
+            queue(7), List.of("notify"), List.of(new Crossing("orders", "notify", false)));
+    for (int tenth = 0; tenth < 50; tenth++) {
+      long now = tenth * SECOND / 10;
+      traffic.onPublished("orders", RoutedQueues.filter(throughNotify, any -> true), now);
+      traffic.onSentDirectly(queue(7), now);
+      if (tenth % 5 == 0) {
+        traffic.onPublished("notify", queue(7), now);
+      }
+    }
+
+    assertThat(node.readHops(any -> true, 5 * SECOND))
+        .containsOnly(
+            entry(new Hop("orders", Flow.ANY_QUEUE, "notify", false), 10.0),
+            entry(new Hop("notify", 7, null, false), 12.0));
+    assertThat(flows(5 * SECOND))
+        .hasSize(6)
+        .contains(new Flow(client("a", 1), "orders", 7, 50, 10));
   }
 
   @Test
