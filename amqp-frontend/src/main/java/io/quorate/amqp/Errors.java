@@ -70,7 +70,7 @@ public final class Errors {
     ReplyCode code =
         switch (refusal.reason()) {
           case NOT_FOUND -> NOT_FOUND;
-          case PRECONDITION_FAILED, PROTECTED -> PRECONDITION_FAILED;
+          case PRECONDITION_FAILED, EXISTS, PROTECTED -> PRECONDITION_FAILED;
           case RESOURCE_LOCKED -> RESOURCE_LOCKED;
           case ACCESS_REFUSED -> ACCESS_REFUSED;
           // as RabbitMQ when a quorum queue or its metadata store times out: clients with

@@ -25,7 +25,7 @@ final class Failures {
   private static Condition condition(RefusedException.Reason reason) {
     return switch (reason) {
       case NOT_FOUND -> Condition.NOT_FOUND;
-      case PRECONDITION_FAILED, PROTECTED -> Condition.PRECONDITION_FAILED;
+      case PRECONDITION_FAILED, EXISTS, PROTECTED -> Condition.PRECONDITION_FAILED;
       case RESOURCE_LOCKED -> Condition.RESOURCE_LOCKED;
       case ACCESS_REFUSED -> Condition.UNAUTHORIZED_ACCESS;
       case COMMAND_INVALID -> Condition.INVALID_FIELD;

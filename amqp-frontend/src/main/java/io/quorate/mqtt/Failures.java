@@ -27,7 +27,7 @@ final class Failures {
       case RESOURCE_EXHAUSTED -> ReasonCode.QUOTA_EXCEEDED;
       case UNAVAILABLE -> ReasonCode.SERVER_BUSY;
       case RESOURCE_LOCKED -> ReasonCode.SESSION_TAKEN_OVER;
-      case NOT_FOUND, COMMAND_INVALID, PROTECTED -> ReasonCode.UNSPECIFIED_ERROR;
+      case NOT_FOUND, COMMAND_INVALID, EXISTS, PROTECTED -> ReasonCode.UNSPECIFIED_ERROR;
     };
   }
 }

@@ -11,6 +11,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.util.Base64;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Calls the HTTP API of a node.
@@ -29,6 +30,20 @@ record ApiCalls(String address, String login) {
   }
 
   HttpResponse<String> send(String method, String path, String type, byte[] body) throws Exception {
+    return HTTP.send(
+        request(method, path, type, body).build(), HttpResponse.BodyHandlers.ofString());
+  }
+
+  /** As {@link #send(String, String, String)}, with the header {@code If-None-Match}. */
+  CompletableFuture<HttpResponse<String>> sendIfNoneMatch(
+      String value, String method, String path, String json) {
+    byte[] body = json.replace('\'', '"').getBytes(UTF_8);
+    return HTTP.sendAsync(
+        request(method, path, "application/json", body).header("If-None-Match", value).build(),
+        HttpResponse.BodyHandlers.ofString());
+  }
+
+  private HttpRequest.Builder request(String method, String path, String type, byte[] body) {
     HttpRequest.Builder request =
         HttpRequest.newBuilder(URI.create(address + path))
             .header("content-type", type)
@@ -37,7 +52,7 @@ record ApiCalls(String address, String login) {
       request.header(
           "authorization", "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8)));
     }
-    return HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
+    return request;
   }
 
   /** In {@code json} an apostrophe stands for a double quote. */

@@ -98,7 +98,7 @@ class FirehoseTest extends ThreeNodeFixture {
 
   @Test
   void onlyTheSwitchEndsTheCopies() throws Exception {
-    quorate.succeed("vhost add / --description other");
+    quorate.succeed("vhost set / --description other");
     assertThat(api.get("vhosts/%2F").get("tracing").getAsBoolean()).isTrue();
     assertThat(api.succeed("GET", "exchanges", "")).contains("amq.rabbitmq.trace");
 

@@ -165,6 +165,14 @@ class SlipsTest {
   }
 
   @Test
+  void aUserWithAPasswordHasNoColonInItsName() throws Exception {
+    assertThat(quorate.fail("user add shop:ann")).contains("has a colon");
+    api.succeed("PUT", "users/urn:ann", "{'password_hash': '', 'tags': ''}");
+    String password = "{'password_hash': '%s', 'tags': ''}".formatted(ApiCalls.quickHash("a"));
+    assertThat(refusal("users/urn:ann", password)).contains("has a colon");
+  }
+
+  @Test
   void aShovelThatMissesItsQueueByASpaceIsRefused() throws Exception {
     api.succeed("PUT", "queues/%2F/orders", "{}");
     String shovel =

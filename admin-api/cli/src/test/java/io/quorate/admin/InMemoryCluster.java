@@ -558,7 +558,9 @@ public final class InMemoryCluster {
     @Override
     public CompletableFuture<CatalogResult> changeCatalog(CatalogChange command) {
       synchronized (InMemoryCluster.this) {
-        if (command instanceof CatalogChange.PutPolicy put) {
+        if (command instanceof CatalogChange.Creation creation) {
+          return changeCatalog(creation.change());
+        } else if (command instanceof CatalogChange.PutPolicy put) {
           policies.add(put.policy());
         } else if (command instanceof CatalogChange.DeletePolicy delete) {
           policies.removeIf(policy -> policy.name().equals(delete.name()));

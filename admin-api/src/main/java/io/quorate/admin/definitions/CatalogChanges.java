@@ -4,6 +4,7 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogResult;
+import io.quorate.raftqueue.api.catalog.DefinitionName;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -39,11 +40,14 @@ public final class CatalogChanges {
 
   private final Consumer<String> warnings;
 
+  /** Null if a change may replace a definition. */
+  private final @Nullable DefinitionName newName;
+
   /**
    * @param executor makes and checks changes
    */
   public CatalogChanges(Broker broker, Executor executor) {
-    this(broker, executor, new Object(), null, null, warning -> {});
+    this(broker, executor, new Object(), null, null, warning -> {}, null);
   }
 
   private CatalogChanges(
@@ -52,13 +56,15 @@ public final class CatalogChanges {
       Object checking,
       @Nullable String caller,
       CatalogChange.@Nullable Guard guard,
-      Consumer<String> warnings) {
+      Consumer<String> warnings,
+      @Nullable DefinitionName newName) {
     this.broker = broker;
     this.executor = executor;
     this.checking = checking;
     this.caller = caller;
     this.guard = guard;
     this.warnings = warnings;
+    this.newName = newName;
   }
 
   /** For the changes of a user. Their events name it, and they must leave an administrator. */
@@ -79,12 +85,22 @@ public final class CatalogChanges {
         checking,
         user.name(),
         isForced || !user.dependsOnCatalog() ? null : guardOf(user),
-        warnings);
+        warnings,
+        newName);
   }
 
   /** Tells the {@link Slips} that are not refused, once their change has succeeded. */
   public CatalogChanges warning(Consumer<String> listener) {
-    return new CatalogChanges(broker, executor, checking, caller, guard, listener);
+    return new CatalogChanges(broker, executor, checking, caller, guard, listener, newName);
+  }
+
+  /**
+   * For changes that are refused with EXISTS if a definition has this name.
+   *
+   * @param name null for changes without that condition
+   */
+  public CatalogChanges creating(@Nullable DefinitionName name) {
+    return new CatalogChanges(broker, executor, checking, caller, guard, warnings, name);
   }
 
   /** The login of the caller shows who needs no password: the caller itself, or its roles. */
@@ -94,20 +110,22 @@ public final class CatalogChanges {
         : new CatalogChange.Guard(false, "");
   }
 
-  private CatalogChange guard(CatalogChange change) {
-    return guard != null && change instanceof CatalogChange.UserChange ofUser
-        ? ofUser.with(guard)
-        : change;
+  private CatalogChange withConditions(CatalogChange change) {
+    CatalogChange guarded =
+        guard != null && change instanceof CatalogChange.UserChange ofUser
+            ? ofUser.with(guard)
+            : change;
+    return newName == null ? guarded : new CatalogChange.Creation(newName, guarded);
   }
 
   /** What changes would do, in their order. */
   List<Catalog.Effect> findEffects(List<? extends CatalogChange> changes) {
-    return broker.catalog().check(changes.stream().map(this::guard).toList());
+    return broker.catalog().check(changes.stream().map(this::withConditions).toList());
   }
 
   /** Makes a change that nobody has typed now, so that its {@link Slips} are not refused. */
   public CompletableFuture<CatalogResult> makeAsItIs(CatalogChange change) {
-    return broker.changeCatalog(guard(change), caller);
+    return broker.changeCatalog(withConditions(change), caller);
   }
 
   /**

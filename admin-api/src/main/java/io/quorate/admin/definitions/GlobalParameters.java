@@ -2,6 +2,7 @@ package io.quorate.admin.definitions;
 
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.DefinitionName;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import java.util.Map;
 import java.util.Set;
@@ -57,6 +58,10 @@ public record GlobalParameters(Catalog catalog) {
           "too many global parameters: expected at most " + MAX_PARAMETERS);
     }
     return new ParameterDefinition("", COMPONENT, name, value, "", false, ParameterDefinition.ANY);
+  }
+
+  public static DefinitionName nameOf(String name) {
+    return DefinitionName.ofParameter("", COMPONENT, name);
   }
 
   public static CatalogChange deletion(String name) {

@@ -10,6 +10,7 @@ import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.problems.Slip;
 import io.quorate.raftqueue.api.rights.Permissions;
 import io.quorate.raftqueue.settings.Suggestions;
+import io.quorate.raftqueue.system.PlainText;
 import io.quorate.raftqueue.system.TextFile;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -100,6 +101,17 @@ public final class Slips {
   private void checkUser(UserDefinition user) {
     UserDefinition old = catalog.user(user.name());
     checkName("user", user.name(), old);
+    // A user without a password can be named after a certificate, whose URI has a colon.
+    if (user.name().contains(":")
+        && user.password() != null
+        && (old == null || old.password() == null)) {
+      found.add(
+          new Slip(
+              ("the name of the user has a colon, at which the logins of HTTP and MQTT divide it:"
+                      + " expected a name without one, got '%s'")
+                  .formatted(PlainText.printable(user.name())),
+              true));
+    }
     found.addAll(
         Slip.ofTags(
             user.tags().stream().filter(tag -> old == null || !old.tags().contains(tag)).toList()));

@@ -28,6 +28,7 @@ import io.quorate.admin.v1.User;
 import io.quorate.admin.v1.Vhost;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.DefinitionName;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
@@ -112,7 +113,9 @@ final class AccessServiceImpl implements Methods.Service {
     UserDefinition user = changed(UserItem.newUser(request.getName()), request, password);
     return isCreated(user, request)
         ? CompletableFuture.completedFuture(null)
-        : ofCaller.make(new CatalogChange.PutUser(user), request.getPlan());
+        : ofCaller
+            .creating(DefinitionName.ofUser(user.name()))
+            .make(new CatalogChange.PutUser(user), request.getPlan());
   }
 
   /** By an earlier attempt, whose hash has another salt. */
@@ -302,7 +305,11 @@ final class AccessServiceImpl implements Methods.Service {
             : before
                 .retryCounts()
                 .warningBefore(changed(before, request).retryCounts(), before.name());
-    return services
+    // The client repeats a call whose reply is late, so a virtual host that is as asked is no
+    // error.
+    boolean mustBeNew =
+        request.getCreate() && (before == null || !before.equals(changed(before, request)));
+    return (mustBeNew ? services.creating(DefinitionName.ofVhost(request.getName())) : services)
         .accounts()
         .putVhost(caller, request.getName(), request.getPlan(), old -> changed(old, request))
         .thenApply(

@@ -231,7 +231,7 @@ final class Replies {
   private static Status code(RefusedException.Reason reason) {
     return switch (reason) {
       case NOT_FOUND -> Status.NOT_FOUND;
-      case PRECONDITION_FAILED, PROTECTED, RESOURCE_LOCKED -> Status.FAILED_PRECONDITION;
+      case PRECONDITION_FAILED, EXISTS, PROTECTED, RESOURCE_LOCKED -> Status.FAILED_PRECONDITION;
       case ACCESS_REFUSED, NOT_ALLOWED -> Status.PERMISSION_DENIED;
       case COMMAND_INVALID -> Status.INVALID_ARGUMENT;
       case UNAVAILABLE, CONNECTION_FORCED, RESOURCE_EXHAUSTED -> Status.UNAVAILABLE;

@@ -14,9 +14,11 @@ import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.DefinitionName;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import java.util.Collection;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -94,6 +96,26 @@ record Call(
 
   boolean flag(String name) {
     return query(name).equalsIgnoreCase("true");
+  }
+
+  /** The value of {@link Endpoint#IF_NONE_MATCH}; null without that header. */
+  @Nullable String condition() {
+    return headers.get(Endpoint.IF_NONE_MATCH.toLowerCase(Locale.ROOT));
+  }
+
+  /** This call, with services whose changes are refused if a definition has the name. */
+  Call creating(DefinitionName name) {
+    return new Call(
+        services.creating(name),
+        user,
+        sentPath,
+        path,
+        query,
+        headers,
+        text,
+        gathering,
+        isAwaited,
+        input);
   }
 
   /** Tells the caller of a problem that does not keep the call from succeeding. */

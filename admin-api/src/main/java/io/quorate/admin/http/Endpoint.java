@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param summary for openapi.json
  * @param query parameters of the URL, such as {@code "page integer"}; {@link Input} judges others
  * @param body fields of the request, such as {@code "durable boolean?"}; a question mark: optional
+ * @param canCreateOnly whether it honours {@link #IF_NONE_MATCH}
  * @param replies by status, without errors
  */
 record Endpoint(
@@ -28,8 +29,12 @@ record Endpoint(
     String summary,
     List<String> query,
     List<String> body,
+    boolean canCreateOnly,
     Map<Integer, Schema> replies,
     Action action) {
+
+  /** With this header and the value {@code *}, a PUT creates and never replaces. */
+  static final String IF_NONE_MATCH = "If-None-Match";
 
   /** Handles a call. It can throw what its future would fail with. */
   @FunctionalInterface

@@ -6,6 +6,7 @@ import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Traffic;
 import io.quorate.admin.service.trash.Undo;
 import io.quorate.admin.v1.UndoOffer;
+import io.quorate.raftqueue.api.catalog.DefinitionName;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.stats.QueueStats;
@@ -72,6 +73,7 @@ final class ExchangeResource implements Routes.Resource {
         .oneLater(ExchangeView.class, this::get);
     routes
         .put(one, Operation.DECLARE_EXCHANGE, "declares an exchange")
+        .creates(call -> DefinitionName.ofExchange(call.vhost(), call.exchange("exchange")))
         .body(
             "type string?",
             "durable boolean?",

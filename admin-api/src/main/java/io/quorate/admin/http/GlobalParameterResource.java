@@ -35,6 +35,7 @@ record GlobalParameterResource(Services services, LocalNode node) implements Rou
                     () -> list(call).stream().findFirst().orElse(null), "parameter_not_found"));
     routes
         .put(one, Operation.CHANGE_GLOBAL_PARAMETER, "sets a global parameter")
+        .creates(call -> GlobalParameters.nameOf(call.path("parameter")))
         .body("value string|number|boolean|object|array")
         .reply(replies, call -> put(call, call.path("parameter"), "value"));
     routes
@@ -66,7 +67,7 @@ record GlobalParameterResource(Services services, LocalNode node) implements Rou
     if (name.equals(CLUSTER_NAME)) {
       call.warn("metrics, clients and federation keep the name of the setting cluster.name");
     }
-    return services.changes().by(call.user()).make(change, false).thenApply(done -> reply);
+    return call.services().changes().by(call.user()).make(change, false).thenApply(done -> reply);
   }
 
   private CompletableFuture<?> delete(Call call) {

@@ -170,7 +170,7 @@ public final class HttpApi implements AutoCloseable {
     }
     return cors.allowedMethods(
             Set.of(HttpMethod.GET, HttpMethod.PUT, HttpMethod.POST, HttpMethod.DELETE))
-        .allowedHeaders(Set.of("authorization", "content-type", "x-reason"))
+        .allowedHeaders(Set.of("authorization", "content-type", "if-none-match", "x-reason"))
         .exposedHeaders(Set.of(Incomplete.HEADER, Warnings.HEADER));
   }
 

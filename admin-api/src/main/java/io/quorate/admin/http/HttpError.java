@@ -55,7 +55,7 @@ final class HttpError extends RuntimeException {
         case NOT_FOUND -> notFound(text);
         case ACCESS_REFUSED, NOT_ALLOWED -> notAuthorised(text);
         case UNAVAILABLE, CONNECTION_FORCED, RESOURCE_EXHAUSTED -> unavailable(text);
-        case PROTECTED -> new HttpError(412, "precondition_failed", text);
+        case EXISTS, PROTECTED -> new HttpError(412, "precondition_failed", text);
         case RESOURCE_LOCKED -> badRequest("RESOURCE_LOCKED - " + text);
         case PRECONDITION_FAILED, COMMAND_INVALID -> badRequest(text);
       };

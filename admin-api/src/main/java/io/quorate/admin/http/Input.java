@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides what becomes of input that a route does not understand. An own route refuses all of it. A
@@ -124,6 +125,7 @@ record Input(Endpoint endpoint, List<Endpoint> all, Warnings warnings) {
    * @param parameters all of the URL
    */
   void check(Call call, List<Map.Entry<String, String>> parameters) {
+    checkCondition(call.condition());
     Set<String> seen = new HashSet<>();
     for (Map.Entry<String, String> parameter : parameters) {
       String name = parameter.getKey();
@@ -137,6 +139,20 @@ record Input(Endpoint endpoint, List<Endpoint> all, Warnings warnings) {
     }
     if (!endpoint.takesFile()) { // an import checks its file, whichever way that has come
       checkBody(call);
+    }
+  }
+
+  /** A cache may add the header to a GET, whose whole reply is right in any case. */
+  private void checkCondition(@Nullable String condition) {
+    if (condition == null || !endpoint.isChange()) {
+      return;
+    } else if (!endpoint.canCreateOnly()) {
+      throw HttpError.badRequest(
+          "unknown header '%s': this route would make its change in spite of it"
+              .formatted(Endpoint.IF_NONE_MATCH));
+    } else if (!condition.equals("*")) {
+      throw HttpError.badRequest(
+          "invalid %s: expected *, got %s".formatted(Endpoint.IF_NONE_MATCH, quoted(condition)));
     }
   }
 

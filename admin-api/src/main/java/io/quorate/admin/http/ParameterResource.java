@@ -6,6 +6,7 @@ import io.quorate.admin.definitions.JsonItem;
 import io.quorate.admin.definitions.PolicyItem;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
+import io.quorate.raftqueue.api.catalog.DefinitionName;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
@@ -58,9 +59,19 @@ record ParameterResource(Services services) implements Routes.Resource {
             one,
             Operation.SET_PARAMETER,
             "sets a parameter; limits and operator policies need an administrator")
+        .creates(ParameterResource::nameIn)
         .body("value object|array")
         .created(this::put);
     routes.delete(one, Operation.DELETE_PARAMETER, "deletes a parameter").done(this::delete);
+  }
+
+  private static DefinitionName nameIn(Call call) {
+    return switch (call.path("component")) {
+      case OPERATOR_POLICY -> DefinitionName.ofPolicy(call.vhost(), call.path("name"), true);
+      case VHOST_LIMITS -> DefinitionName.ofLimits(call.vhost());
+      default ->
+          DefinitionName.ofParameter(call.vhost(), call.path("component"), call.path("name"));
+    };
   }
 
   /** Those that the user sees, and that the path names. */
@@ -122,7 +133,7 @@ record ParameterResource(Services services) implements Routes.Resource {
   private CompletableFuture<Boolean> put(Call call) {
     if (mayHaveSecrets(call)) {
       Object value = call.body().table().get("value");
-      return services
+      return call.services()
           .bridges()
           .put(
               call.user(),
@@ -142,7 +153,7 @@ record ParameterResource(Services services) implements Routes.Resource {
     boolean isNew = all(call).isEmpty();
     call.input().checkFields(body.item("value"), VhostDefinition.LIMITS);
     Map<String, Long> limits = body.limits("value");
-    return services
+    return call.services()
         .changes()
         .by(call.user())
         .changeVhost(call.vhost(), vhost -> vhost.withLimits(limits), false)

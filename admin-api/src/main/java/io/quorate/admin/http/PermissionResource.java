@@ -8,6 +8,7 @@ import io.quorate.admin.definitions.PermissionItem.PermissionsView;
 import io.quorate.admin.definitions.PermissionItem.TopicPermissionsView;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
+import io.quorate.raftqueue.api.catalog.DefinitionName;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.rights.Permissions;
 import java.util.HashMap;
@@ -33,6 +34,7 @@ record PermissionResource(Services services) implements Routes.Resource {
         .oneLater(PermissionsView.class, call -> call.find(() -> granted(call), NOT_FOUND));
     routes
         .put(one, Operation.SET_PERMISSIONS, "sets permissions")
+        .creates(call -> DefinitionName.ofPermissions(call.vhost(), call.path("user")))
         .body("configure string", "write string", "read string")
         .created(call -> put(call, item(call)::grant, granted(call) == null));
     routes.delete(one, Operation.DELETE_PERMISSIONS, "removes permissions").done(this::revoke);
@@ -46,6 +48,10 @@ record PermissionResource(Services services) implements Routes.Resource {
         .listLater(TopicPermissionsView.class, PermissionResource::findTopics);
     routes
         .put(topics, Operation.SET_PERMISSIONS, "sets topic permissions")
+        .creates(
+            call ->
+                DefinitionName.ofTopicPermissions(
+                    call.vhost(), call.path("user"), call.body().text("exchange")))
         .body("exchange string", "write string", "read string")
         .created(call -> put(call, item(call)::grantTopics, !hasTopics(call)));
     routes
@@ -129,7 +135,7 @@ record PermissionResource(Services services) implements Routes.Resource {
     if (call.catalog().user(name) == null) {
       throw HttpError.badRequest("user '%s' does not exist".formatted(name));
     }
-    return services
+    return call.services()
         .changes()
         .by(call.user())
         .changeUser(name, grant, false)

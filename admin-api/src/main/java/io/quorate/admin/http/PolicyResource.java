@@ -9,6 +9,7 @@ import io.quorate.admin.service.PolicyChanges;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.impact.PolicyImpact;
 import io.quorate.admin.v1.ChangeImpact;
+import io.quorate.raftqueue.api.catalog.DefinitionName;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import java.util.List;
 import java.util.Map;
@@ -51,11 +52,13 @@ record PolicyResource(Services services, boolean isOperator) implements Routes.R
         .oneLater(PolicyView.class, call -> find(call).thenApply(PolicyResource::describe));
     routes
         .put(one, set, "sets one of the " + name)
+        .creates(this::nameIn)
         .body("pattern string", "definition object", "priority integer?", "apply-to string?")
         .created(this::put);
     routes.delete(one, delete, "deletes one of the " + name).done(this::delete);
     routes
         .put("/quorate/v1" + one, set, "sets one of the " + name + ", and says what that removes")
+        .creates(this::nameIn)
         .query("dry_run boolean")
         .body("pattern string", "definition object", "priority integer?", "apply-to string?")
         .oneLater(ChangeImpact.class, this::putWithImpact);
@@ -71,6 +74,10 @@ record PolicyResource(Services services, boolean isOperator) implements Routes.R
                 findToDelete(call)
                     .thenCompose(
                         found -> impactOf(call).delete(found.vhost(), found.name(), isOperator)));
+  }
+
+  private DefinitionName nameIn(Call call) {
+    return DefinitionName.ofPolicy(call.vhost(), call.path("policy"), isOperator);
   }
 
   private List<PolicyView> list(Call call) {
@@ -91,7 +98,7 @@ record PolicyResource(Services services, boolean isOperator) implements Routes.R
   }
 
   private PolicyImpact impactOf(Call call) {
-    return new PolicyImpact(services, call.user(), call.flag("dry_run"));
+    return new PolicyImpact(call.services(), call.user(), call.flag("dry_run"));
   }
 
   private CompletableFuture<Boolean> put(Call call) {
@@ -115,7 +122,7 @@ record PolicyResource(Services services, boolean isOperator) implements Routes.R
   CompletableFuture<Boolean> put(Call call, String name, JsonItem item) {
     boolean isNew = services.policies().find(call.vhost(), name, isOperator) == null;
     PolicyDefinition policy = toPolicy(call, name, item);
-    return withWarnings(call, policy, services.policies().put(call.user(), policy, false))
+    return withWarnings(call, policy, call.services().policies().put(call.user(), policy, false))
         .thenApply(done -> isNew);
   }
 

@@ -16,6 +16,7 @@ import io.quorate.admin.service.Services;
 import io.quorate.admin.service.Undecided;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.raftqueue.api.access.VhostOperations;
+import io.quorate.raftqueue.api.catalog.DefinitionName;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.message.DeleteCondition;
@@ -140,6 +141,7 @@ record QueueResource(Services services, History history, BulkyCalls lists)
         .oneLater(Queue.class, this::get);
     routes
         .put(one, Operation.DECLARE_QUEUE, "declares a queue")
+        .creates(call -> DefinitionName.ofQueue(call.vhost(), call.path("queue")))
         .body("type string?", "durable boolean?", "auto_delete boolean?", "arguments object?")
         .created(this::declare);
     TrashResource.addRemoval(

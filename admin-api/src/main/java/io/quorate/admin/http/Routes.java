@@ -11,6 +11,7 @@ import io.quorate.admin.service.LocalNode;
 import io.quorate.admin.service.MigrationControl;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
+import io.quorate.raftqueue.api.catalog.DefinitionName;
 import io.quorate.raftqueue.api.login.SignOn;
 import io.quorate.raftqueue.tls.ServerTls;
 import io.vertx.core.http.HttpMethod;
@@ -111,6 +112,7 @@ final class Routes {
     private final List<String> body = new ArrayList<>();
     private @Nullable String schemaName;
     private List<String> shown = List.of();
+    private @Nullable Function<Call, DefinitionName> newName;
 
     private Route(HttpMethod method, String path, Operation operation, String summary) {
       this.method = method;
@@ -126,6 +128,17 @@ final class Routes {
 
     Route body(String... fields) {
       body.addAll(List.of(fields));
+      return this;
+    }
+
+    /**
+     * Honours {@link Endpoint#IF_NONE_MATCH}. The action must make its change through {@link
+     * Call#services}, which carry that condition.
+     *
+     * @param name of what a call creates
+     */
+    Route creates(Function<Call, DefinitionName> name) {
+      newName = name;
       return this;
     }
 
@@ -206,7 +219,14 @@ final class Routes {
     }
 
     void reply(Map<Integer, Schema> replies, Action action) {
-      endpoints.add(new Endpoint(method, path, operation, summary, query, body, replies, action));
+      Function<Call, DefinitionName> name = newName;
+      Action run =
+          name == null
+              ? action
+              : call ->
+                  action.run(call.condition() == null ? call : call.creating(name.apply(call)));
+      endpoints.add(
+          new Endpoint(method, path, operation, summary, query, body, name != null, replies, run));
     }
   }
 }

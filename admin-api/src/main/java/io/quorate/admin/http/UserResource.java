@@ -6,7 +6,9 @@ import io.quorate.admin.http.VhostResource.LimitsView;
 import io.quorate.admin.service.Accounts;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
+import io.quorate.raftqueue.api.catalog.DefinitionName;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.rights.PasswordHash;
 import java.util.Base64;
 import java.util.List;
@@ -76,6 +78,7 @@ record UserResource(Services services) implements Routes.Resource {
         .oneLater(UserView.class, call -> find(call).thenApply(UserResource::describe));
     routes
         .put(one, Operation.PUT_USER, "creates or changes a user")
+        .creates(UserResource::nameIn)
         .query(FORCE + " boolean")
         .body(fields)
         .body("limits object?", "administrator boolean?")
@@ -139,18 +142,23 @@ record UserResource(Services services) implements Routes.Resource {
         .encodeToString(password.salt().concat(password.hash()).toByteArray());
   }
 
+  private static DefinitionName nameIn(Call call) {
+    return DefinitionName.ofUser(call.path("user"));
+  }
+
   private CompletableFuture<Boolean> put(Call call) {
     UserItem given = read(call);
     JsonItem body = given.item();
     UserDefinition known = call.catalog().user(call.path("user"));
     if (known != null
+        && call.condition() == null
         && !known.tags().isEmpty()
         && !body.has("tags")
         && !body.has("administrator")) {
       throw HttpError.badRequest(
           "'tags' is missing: expected the tags of the user, or \"\" to remove them");
     }
-    return services
+    return call.services()
         .accounts()
         .putUser(call.user(), call.path("user"), call.flag(FORCE), call::warn, given::applyTo)
         .thenApply(done -> known == null);
@@ -168,21 +176,19 @@ record UserResource(Services services) implements Routes.Resource {
     return new UserItem(body, "", call::warn);
   }
 
+  /** A taken name gets the words of RabbitMQ, because rabbitmqctl prints them. */
   private CompletableFuture<?> create(Call call) {
-    UserItem given = read(call);
+    String name = call.path("user");
     return services
+        .creating(nameIn(call))
         .accounts()
-        .putUser(
-            call.user(),
-            call.path("user"),
-            /* isForced= */ false,
-            call::warn,
-            old -> {
-              if (call.catalog().user(old.name()) != null) {
-                throw HttpError.badRequest("User \"%s\" already exists".formatted(old.name()));
-              }
-              return given.applyTo(old);
-            });
+        .putUser(call.user(), name, /* isForced= */ false, call::warn, read(call)::applyTo)
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedFuture(
+                    RefusedException.is(failure, RefusedException.Reason.EXISTS)
+                        ? HttpError.badRequest("User \"%s\" already exists".formatted(name))
+                        : failure));
   }
 
   private CompletableFuture<?> change(Call call) {

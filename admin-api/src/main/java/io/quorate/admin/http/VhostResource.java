@@ -8,6 +8,7 @@ import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.trash.Undo;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
+import io.quorate.raftqueue.api.catalog.DefinitionName;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +61,7 @@ record VhostResource(Services services) implements Routes.Resource {
                     .thenApply(one -> one.get(0)));
     routes
         .put("/vhosts/:name", Operation.PUT_VHOST, "creates or changes a virtual host")
+        .creates(call -> DefinitionName.ofVhost(call.path("name")))
         .body(
             "description string?",
             "tags array?",
@@ -139,7 +141,7 @@ record VhostResource(Services services) implements Routes.Resource {
   private CompletableFuture<Boolean> put(Call call) {
     call.input().checkFields(call.body().item("limits"), VhostDefinition.LIMITS);
     call.input().checkFields(call.body().item("metadata"), VhostItem.OF_METADATA);
-    return services
+    return call.services()
         .accounts()
         .putVhost(
             call.user(),

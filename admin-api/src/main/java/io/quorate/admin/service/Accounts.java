@@ -53,8 +53,8 @@ public final class Accounts {
             .changeLatest(() -> new CatalogChange.PutVhost(change.apply(latest.get())), isPlan);
     if (isNew && !isPlan && broker.catalog().user(caller.name()) != null) {
       UnaryOperator<UserDefinition> grant = user -> user.withPermissions(name, Permissions.ALL);
-      done =
-          done.thenCompose(created -> changes.by(caller).changeUser(caller.name(), grant, false));
+      CatalogChanges afterwards = changes.by(caller).creating(null); // the name is taken by then
+      done = done.thenCompose(created -> afterwards.changeUser(caller.name(), grant, false));
     }
     return done.thenApply(granted -> isNew);
   }

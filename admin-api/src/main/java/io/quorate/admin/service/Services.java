@@ -11,6 +11,7 @@ import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.admin.QuotaUse;
 import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.DefinitionName;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -43,9 +44,8 @@ public record Services(
     QueueProblems problems,
     NodeReports reports,
     Clients clients,
-    Accounts accounts,
-    PolicyChanges policies,
-    BridgeOperations bridges,
+    Bridges bridgeService,
+    CatalogChanges changes,
     Definitions definitions,
     ExecutorService executor)
     implements AutoCloseable {
@@ -81,9 +81,8 @@ public record Services(
         new QueueProblems(broker.catalog(), broker.trash()),
         reports,
         new Clients(broker, reports, executor),
-        new Accounts(broker, definitions.changes()),
-        new PolicyChanges(broker, definitions.changes(), executor),
-        new BridgeOperations(broker, bridges, messages, definitions.changes()),
+        bridges,
+        definitions.changes(),
         definitions,
         executor);
   }
@@ -92,8 +91,37 @@ public record Services(
     return broker.catalog();
   }
 
-  public CatalogChanges changes() {
-    return definitions.changes();
+  /** For a call that must not replace: its changes are refused with EXISTS if a name is taken. */
+  public Services creating(DefinitionName name) {
+    return new Services(
+        settings,
+        broker,
+        status,
+        messages,
+        login,
+        groups,
+        summary,
+        maintenance,
+        stats,
+        problems,
+        reports,
+        clients,
+        bridgeService,
+        changes.creating(name),
+        definitions,
+        executor);
+  }
+
+  public Accounts accounts() {
+    return new Accounts(broker, changes);
+  }
+
+  public PolicyChanges policies() {
+    return new PolicyChanges(broker, changes, executor);
+  }
+
+  public BridgeOperations bridges() {
+    return new BridgeOperations(broker, bridgeService, messages, changes);
   }
 
   /**

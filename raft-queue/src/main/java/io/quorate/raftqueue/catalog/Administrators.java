@@ -16,33 +16,35 @@ final class Administrators {
 
   private Administrators() {}
 
-  /** Returns null unless the change takes the last administrator away. */
-  static @Nullable Refused check(CatalogChange change, Map<String, UserDefinition> users) {
-    if (!(change instanceof UserChange ofUser)
-        || !removesAdministrator(ofUser, users)
-        || !revisionsOfOthers(ofUser, users).isEmpty()) {
-      return null;
-    }
-    return Refusals.precondition(
-        ("user '%s' is the last administrator who can log in: expected another user with the tag"
-                + " administrator and a password. Create one first, or force the change of this user")
-            .formatted(ofUser.name()));
+  /**
+   * @param refusal null unless the change takes the last administrator away
+   * @param reliedOn the revisions of users, of which one must be unchanged; empty if any may change
+   */
+  record Finding(@Nullable Refused refusal, Map<String, Long> reliedOn) {
+    static final Finding HARMLESS = new Finding(null, Map.of());
   }
 
-  /** The revisions of users, of which one must be unchanged; empty if any may change. */
-  static Map<String, Long> reliedOn(CatalogChange change, Map<String, UserDefinition> users) {
+  static Finding check(CatalogChange change, Map<String, UserDefinition> users) {
     if (!(change instanceof UserChange ofUser) || ofUser.guard() == null) {
-      return Map.of();
+      return Finding.HARMLESS;
     } else if (removesAdministrator(ofUser, users)) {
-      return revisionsOfOthers(ofUser, users);
+      Map<String, Long> others = revisionsOfOthers(ofUser, users);
+      return new Finding(others.isEmpty() ? refuseLast(ofUser.name()) : null, others);
     } else if (change instanceof CatalogChange.PutUser) {
-      return Map.of(); // it names the revision that it replaces
+      return Finding.HARMLESS; // it names the revision that it replaces
     }
     // The user could become the last administrator before its deletion is applied.
     Map<String, Long> revisions = revisionsOfOthers(ofUser, users);
     UserDefinition user = users.get(ofUser.name());
     revisions.put(ofUser.name(), user == null ? UserDefinition.NEW : user.revision());
-    return revisions;
+    return new Finding(null, revisions);
+  }
+
+  private static Refused refuseLast(String name) {
+    return Refusals.precondition(
+        ("user '%s' is the last administrator who can log in: expected another user with the tag"
+                + " administrator and a password. Create one first, or force the change of this user")
+            .formatted(name));
   }
 
   private static boolean removesAdministrator(

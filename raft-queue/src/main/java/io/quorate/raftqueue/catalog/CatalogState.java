@@ -132,6 +132,10 @@ final class CatalogState {
           "entry " + index + " comes after entry " + appliedIndex + " was applied");
     }
     appliedIndex = index;
+    Refused taken = Creations.check(verdict, this);
+    if (taken != null) {
+      return taken;
+    }
     TrashVerdict kept = verdict.trash();
     List<TrashLabel> labels = Tombstones.of(change, kept, this);
     DeletionCapture capture = DeletionCapture.before(change, kept, this);

@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.BrokerObserver;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.Catalog.Effect;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.DefinitionName;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.cluster.Release;
@@ -44,7 +45,7 @@ final class ChangeChecks {
       throw RefusedException.levelTooLow();
     }
     CatalogChange complete =
-        state.withQueueType(change, defaultQueueType); // the log has complete declarations
+        state.withQueueType(bodyOf(change), defaultQueueType); // the log has complete declarations
     CatalogProposal.Builder proposal =
         CatalogProposal.newBuilder().setOperation(encodeSupported(complete));
     // Not in apply: heaps differ, and replicas must apply an entry alike.
@@ -52,17 +53,31 @@ final class ChangeChecks {
     if (memory > maxBytes(complete) && isAddition(complete)) {
       throw full(memory);
     }
-    Verdict verdict = catalog.read(s -> Validity.judge(complete, s));
+    Verdict verdict = catalog.read(s -> Validity.judge(complete, s)).withNewName(newNameOf(change));
     proposal.setVerdict(verdict.encode());
     if (state.membership().level() < Release.LEVEL_5) {
-      // Release 0.4.0 knows no revisions in a verdict, and deletes a user in spite of a refusal.
-      proposal.getVerdictBuilder().clearUserRevisions();
+      // Release 0.4.0 knows neither revisions nor a name in a verdict, and deletes a user in spite
+      // of a refusal.
+      proposal.getVerdictBuilder().clearUserRevisions().clearNewName();
+      CommandResult.Refused taken =
+          catalog.<CommandResult.@Nullable Refused>read(s -> Creations.check(verdict, s));
+      if (taken != null) {
+        throw taken.toException();
+      }
       CommandResult.Refused lockout = verdict.refusal();
       if (lockout != null && complete instanceof CatalogChange.DeleteUser) {
         throw lockout.toException();
       }
     }
     return requireFit(proposal.build());
+  }
+
+  private static CatalogChange bodyOf(CatalogChange change) {
+    return change instanceof CatalogChange.Creation creation ? creation.change() : change;
+  }
+
+  private static @Nullable DefinitionName newNameOf(CatalogChange change) {
+    return change instanceof CatalogChange.Creation creation ? creation.name() : null;
   }
 
   /** Every virtual host has the event exchange, since apply must not depend on a setting. */
@@ -116,8 +131,8 @@ final class ChangeChecks {
       effects.add(
           new Effect(
               copy.changes().count() > before,
-              memory > maxBytes(change) && copy.memory() > memory ? full(memory) : refusal,
-              ties.of(change)));
+              memory > maxBytes(bodyOf(change)) && copy.memory() > memory ? full(memory) : refusal,
+              ties.of(bodyOf(change))));
     }
     return effects;
   }
@@ -166,13 +181,14 @@ final class ChangeChecks {
   }
 
   private @Nullable RefusedException refusal(CatalogState state, CatalogChange change) {
-    CatalogChange complete = state.withQueueType(change, defaultQueueType);
+    CatalogChange complete = state.withQueueType(bodyOf(change), defaultQueueType);
     try {
       encodeSupported(complete);
     } catch (RefusedException e) {
       return e;
     }
-    return state.apply(state.appliedIndex(), complete, judge(complete, state))
+    Verdict verdict = judge(complete, state).withNewName(newNameOf(change));
+    return state.apply(state.appliedIndex(), complete, verdict)
             instanceof CommandResult.Refused refused
         ? refused.toException()
         : null;

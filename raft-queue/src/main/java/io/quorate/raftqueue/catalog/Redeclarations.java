@@ -20,7 +20,9 @@ public final class Redeclarations {
 
   /** What apply would return; null for a change that declares nothing that exists. */
   static @Nullable CommandResult result(CatalogState state, CatalogChange change, Verdict verdict) {
-    if (change instanceof CatalogChange.DeclareQueue c) {
+    if (verdict.newName() != null) {
+      return null; // what exists is no success for a creation
+    } else if (change instanceof CatalogChange.DeclareQueue c) {
       Vhost vhost = state.vhosts().get(c.vhost());
       return vhost == null || vhost.routes().queue(c.name()) == null
           ? null

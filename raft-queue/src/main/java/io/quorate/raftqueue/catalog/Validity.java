@@ -44,13 +44,15 @@ final class Validity {
         }
       }
     }
+    Administrators.Finding administrators = Administrators.check(change, state.users());
     return new Verdict(
-        refusal == null ? Administrators.check(change, state.users()) : refusal,
+        refusal == null ? administrators.refusal() : refusal,
         bindingProblems,
         extraQueues(change, state),
         false,
         null,
-        Administrators.reliedOn(change, state.users()));
+        administrators.reliedOn(),
+        null);
   }
 
   /**
@@ -62,7 +64,7 @@ final class Validity {
     BindingDefinition binding = binding(change);
     Set<String> unfit = binding == null ? Set.of() : Level1Rules.unfitSources(binding);
     if (isAccepted && unfit.isEmpty()) {
-      return new Verdict(null, Map.of(), 0, true, null, Map.of());
+      return new Verdict(null, Map.of(), 0, true, null, Map.of(), null);
     }
     Verdict present = judge(change, state);
     Refused needsLevel = Refusals.needsLevel2();
@@ -77,7 +79,8 @@ final class Validity {
         0,
         true,
         null,
-        Map.of());
+        Map.of(),
+        null);
   }
 
   private static @Nullable BindingDefinition binding(CatalogChange change) {

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.catalog;
 
 import io.quorate.log.v1.StoredVerdict;
 import io.quorate.log.v1.TrashVerdict;
+import io.quorate.raftqueue.api.catalog.DefinitionName;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import java.util.Arrays;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param isOfLevel1 whether a redeclaration must repeat all arguments that level 1 compares
  * @param trash null unless the change is a deletion that concerns the trash
  * @param userRevisions of users, of which one must still have it; empty if the change needs none
+ * @param newName one that no definition may have yet; null if the change may replace a definition
  */
 record Verdict(
     @Nullable Refused refusal,
@@ -29,7 +31,13 @@ record Verdict(
     int extraQueues,
     boolean isOfLevel1,
     @Nullable TrashVerdict trash,
-    Map<String, Long> userRevisions) {
+    Map<String, Long> userRevisions,
+    @Nullable DefinitionName newName) {
+
+  Verdict withNewName(@Nullable DefinitionName name) {
+    return new Verdict(
+        refusal, bindingProblems, extraQueues, isOfLevel1, trash, userRevisions, name);
+  }
 
   StoredVerdict encode() {
     StoredVerdict.Builder stored =
@@ -38,6 +46,9 @@ record Verdict(
             .setExtraQueues(extraQueues);
     if (refusal != null) {
       stored.setReason(refusal.reason().name()).setText(refusal.text());
+    }
+    if (newName != null) {
+      stored.setNewName(Creations.encode(newName));
     }
     return stored.putAllUserRevisions(userRevisions).build();
   }
@@ -51,7 +62,8 @@ record Verdict(
         stored.getExtraQueues(),
         false,
         stored.hasTrash() ? stored.getTrash() : null,
-        stored.getUserRevisionsMap());
+        stored.getUserRevisionsMap(),
+        stored.hasNewName() ? Creations.decode(stored.getNewName()) : null);
   }
 
   /** A reason that only another release knows is a refusal all the same. */

@@ -19,7 +19,7 @@ final class VhostRestore {
    * The definitions were valid, and the limit of queues may have been lowered below their count.
    */
   private static final Verdict VALID =
-      new Verdict(null, Map.of(), Integer.MAX_VALUE, false, null, Map.of());
+      new Verdict(null, Map.of(), Integer.MAX_VALUE, false, null, Map.of(), null);
 
   private VhostRestore() {}
 

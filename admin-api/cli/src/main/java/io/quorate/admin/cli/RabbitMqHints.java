@@ -23,7 +23,7 @@ public final class RabbitMqHints {
           Map.entry("clear_policy", "policy delete NAME"),
           Map.entry("clear_topic_permissions", "user revoke NAME VHOST --topics"),
           Map.entry("clear_user_limits", "user set NAME --limit max-connections=-1"),
-          Map.entry("clear_vhost_limits", "vhost add NAME --limit max-queues=-1"),
+          Map.entry("clear_vhost_limits", "vhost set NAME --limit max-queues=-1"),
           Map.entry("cluster_status", "cluster status"),
           Map.entry("delete_queue", "queue delete NAME"),
           Map.entry("delete_user", "user delete NAME"),
@@ -67,7 +67,7 @@ public final class RabbitMqHints {
           Map.entry("set_topic_permissions", "user grant NAME VHOST --topic EXCHANGE"),
           Map.entry("set_user_limits", "user set NAME --limit max-connections=N"),
           Map.entry("set_user_tags", "user set NAME --tag TAG"),
-          Map.entry("set_vhost_limits", "vhost add NAME --limit max-queues=N"),
+          Map.entry("set_vhost_limits", "vhost set NAME --limit max-queues=N"),
           Map.entry("shovel_status", "bridge list"),
           Map.entry("stream_status", "queue show NAME"),
           Map.entry("status", "cluster status"));

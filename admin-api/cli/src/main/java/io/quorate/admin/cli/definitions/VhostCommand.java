@@ -56,69 +56,100 @@ public final class VhostCommand extends CommandGroup {
     return vhost.containsLimits("max-bytes");
   }
 
+  /** The options of add and set. */
+  static final class Properties {
+
+    @Option(
+        names = "--limit",
+        paramLabel = "NAME=NUMBER",
+        description = "max-queues, max-connections or max-bytes; -1 removes the limit.")
+    private @Nullable Map<String, Long> limits;
+
+    @Option(names = "--description", paramLabel = "TEXT", description = "For users.")
+    private @Nullable String text;
+
+    @Option(
+        names = "--tag",
+        paramLabel = "TAG",
+        description = "For users. Can be repeated; replaces the tags. \"\" removes them.")
+    private @Nullable List<String> tags;
+
+    @Option(
+        names = "--queue-type",
+        paramLabel = "TYPE",
+        description =
+            "The type of new durable queues that are declared without one: classic or quorum.")
+    private @Nullable String queueType;
+
+    @Option(
+        names = "--protected",
+        arity = "1",
+        paramLabel = "true|false",
+        description = "Whether the deletion of the virtual host is refused.")
+    private @Nullable Boolean isProtected;
+
+    @Option(
+        names = "--retry-counts",
+        paramLabel = "all|failures",
+        description =
+            "Which requeues count towards a delivery limit: all, as in RabbitMQ 4.2, or only failed deliveries, as in RabbitMQ 4.3.")
+    private @Nullable String retryCounts;
+
+    PutVhostRequest.Builder toRequest(String name) {
+      PutVhostRequest.Builder request =
+          PutVhostRequest.newBuilder()
+              .setName(name)
+              .putAllLimits(limits == null ? Map.of() : limits);
+      if (text != null) {
+        request.setDescription(text);
+      }
+      if (tags != null) {
+        request.getTagsBuilder().addAllValues(tags.stream().filter(tag -> !tag.isEmpty()).toList());
+      }
+      if (isProtected != null) {
+        request.setProtectedFromDeletion(isProtected);
+      }
+      if (queueType != null) {
+        request.setDefaultQueueType(queueType);
+      }
+      if (retryCounts != null) {
+        request.setRetryCounts(retryCounts);
+      }
+      return request;
+    }
+  }
+
   @Command(
       name = "add",
-      aliases = "set",
       description = {
-        "Create a virtual host, or change what the options name.",
-        "The user that creates it gets all permissions for it."
+        "Create a virtual host. The user that creates it gets all permissions for it.",
+        "One that exists is no error, unless the options would change it."
       })
   void add(
       @Parameters(paramLabel = "NAME", description = "Name of the virtual host.") String name,
-      @Option(
-              names = "--limit",
-              paramLabel = "NAME=NUMBER",
-              description = "max-queues, max-connections or max-bytes; -1 removes the limit.")
-          Map<String, Long> limits,
-      @Option(names = "--description", paramLabel = "TEXT", description = "For users.")
-          @Nullable String text,
-      @Option(
-              names = "--tag",
-              paramLabel = "TAG",
-              description = "For users. Can be repeated; replaces the tags. \"\" removes them.")
-          @Nullable List<String> tags,
-      @Option(
-              names = "--queue-type",
-              paramLabel = "TYPE",
-              description =
-                  "The type of new durable queues that are declared without one: classic or"
-                      + " quorum.")
-          @Nullable String queueType,
-      @Option(
-              names = "--protected",
-              arity = "1",
-              paramLabel = "true|false",
-              description = "Whether the deletion of the virtual host is refused.")
-          @Nullable Boolean isProtected,
-      @Option(
-              names = "--retry-counts",
-              paramLabel = "all|failures",
-              description =
-                  "Which requeues count towards a delivery limit: all, as in RabbitMQ 4.2, or only failed deliveries, as in RabbitMQ 4.3.")
-          @Nullable String retryCounts,
+      @Mixin Properties properties,
       @Mixin Deletion options) {
-    PutVhostRequest.Builder request =
-        PutVhostRequest.newBuilder()
-            .setName(name)
-            .setPlan(options.plan)
-            .putAllLimits(limits == null ? Map.of() : limits);
-    if (text != null) {
-      request.setDescription(text);
+    put(properties.toRequest(name).setCreate(true), options);
+  }
+
+  @Command(
+      name = "set",
+      description = "Change what the options name. A virtual host that does not exist is created.")
+  void set(
+      @Parameters(paramLabel = "NAME", description = "Name of the virtual host.") String name,
+      @Mixin Properties properties,
+      @Mixin Deletion options) {
+    put(properties.toRequest(name), options);
+  }
+
+  private void put(PutVhostRequest.Builder change, Deletion options) {
+    PutVhostRequest request = change.setPlan(options.plan).build();
+    if (request.hasRetryCounts()) {
+      announce(request, options);
     }
-    if (tags != null) {
-      request.getTagsBuilder().addAllValues(tags.stream().filter(tag -> !tag.isEmpty()).toList());
-    }
-    if (isProtected != null) {
-      request.setProtectedFromDeletion(isProtected);
-    }
-    if (queueType != null) {
-      request.setDefaultQueueType(queueType);
-    }
-    if (retryCounts != null) {
-      announce(request.setRetryCounts(retryCounts).build(), options);
-    }
-    PutVhostResponse reply = root.call(AccessServiceGrpc.getPutVhostMethod(), request.build());
-    root.printLine(reply, "vhost " + name + " is set" + Words.onlyPlanned(options.plan));
+    PutVhostResponse reply = root.call(AccessServiceGrpc.getPutVhostMethod(), request);
+    root.printLine(
+        reply, "vhost " + request.getName() + " is set" + Words.onlyPlanned(options.plan));
   }
 
   /** Says what a change of the retry rule costs, before it is made. */

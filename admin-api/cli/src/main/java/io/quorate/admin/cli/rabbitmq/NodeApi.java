@@ -127,6 +127,17 @@ final class NodeApi {
     send("PUT", path, body).require();
   }
 
+  /** Returns false, and changes nothing, if the name is taken. */
+  boolean create(String path, Map<String, ?> body) {
+    Response response =
+        exchange(Map.of("Authorization", operator(), "If-None-Match", "*"), "PUT", path, body);
+    if (response.status() == 412) {
+      return false;
+    }
+    response.require();
+    return true;
+  }
+
   /** Returns whether there was something to delete. */
   boolean delete(String path) {
     return isFound(send("DELETE", path, null));
@@ -141,14 +152,23 @@ final class NodeApi {
   }
 
   Response send(String method, String path, @Nullable Map<String, ?> body) {
-    return sendAs(Credentials.OPERATOR + key.token(System.currentTimeMillis()), method, path, body);
+    return sendAs(operator(), method, path, body);
+  }
+
+  private String operator() {
+    return Credentials.OPERATOR + key.token(System.currentTimeMillis());
   }
 
   Response sendAs(String authorization, String method, String path, @Nullable Map<String, ?> body) {
+    return exchange(Map.of("Authorization", authorization), method, path, body);
+  }
+
+  private Response exchange(
+      Map<String, String> headers, String method, String path, @Nullable Map<String, ?> body) {
     try {
       HttpURLConnection http = open(path);
       http.setRequestMethod(method);
-      http.setRequestProperty("Authorization", authorization);
+      headers.forEach(http::setRequestProperty);
       if (body != null) {
         http.setRequestProperty("Content-Type", "application/json");
         http.setDoOutput(true);

@@ -57,9 +57,7 @@ final class VhostCommands {
   private static void add(Invocation call) {
     String name = call.argument(1);
     call.announce("Adding vhost", name);
-    if (!call.hasVhost(name)) {
-      call.api().put(path("vhosts", name), metadata(call));
-    } else if (!metadata(call).isEmpty()) {
+    if (!call.api().create(path("vhosts", name), metadata(call)) && !metadata(call).isEmpty()) {
       call.printer()
           .warn("the virtual host exists, and stays as it is; update_vhost_metadata changes it");
     }

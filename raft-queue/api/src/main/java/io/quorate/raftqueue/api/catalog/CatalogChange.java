@@ -12,6 +12,12 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface CatalogChange {
 
+  /**
+   * Makes another change only if a name is free, and is refused with EXISTS otherwise. So it alone
+   * is not idempotent. The log has the other change, and the name in its verdict.
+   */
+  record Creation(DefinitionName name, CatalogChange change) implements CatalogChange {}
+
   /** Declares an exchange; refused with PRECONDITION_FAILED if it exists with other properties. */
   record DeclareExchange(ExchangeDefinition exchange) implements CatalogChange {}
 

@@ -12,6 +12,8 @@ public final class RefusedException extends RuntimeException {
     NOT_FOUND,
     /** A definition exists with other properties, or a condition (if-unused) does not hold. */
     PRECONDITION_FAILED,
+    /** What was to be created, and not replaced, has a name that is taken. */
+    EXISTS,
     /** An administrator has protected the virtual host from deletion. */
     PROTECTED,
     /** Exclusive to another connection. */
