@@ -70,7 +70,11 @@ public record From(
 
   /** Whether both name the same queue, perhaps with other credentials. */
   public boolean isSameQueue(From other) {
-    return queue.equals(other.queue)
-        && uris.stream().anyMatch(uri -> other.uris.stream().anyMatch(uri::isSamePlace));
+    return isSameQueue(other.uris, other.queue);
+  }
+
+  public boolean isSameQueue(List<BridgeUri> places, String name) {
+    return queue.equals(name)
+        && uris.stream().anyMatch(uri -> places.stream().anyMatch(uri::isSamePlace));
   }
 }

@@ -101,6 +101,26 @@ class BridgeAdministrationTest {
   }
 
   @Test
+  void theStatusNamesTheVirtualHostOfEachLocalEnd() throws Exception {
+    api.succeed("PUT", "vhosts/depot", "{}");
+    api.succeed("PUT", "parameters/shovel/depot/across", shovel("out", "amqp:///depot"));
+    assertThat(api.succeed("GET", "shovels/depot", ""))
+        .contains("\"src_vhost\":\"/\"", "\"dest_vhost\":\"depot\"");
+    assertThat(quorate.succeed("bridge list")).contains("out in / ", "out in depot");
+    api.succeed("PUT", "parameters/shovel/depot/across", shovel("out", remote));
+    assertThat(api.succeed("GET", "shovels/depot", "")).doesNotContain("dest_vhost");
+    api.succeed("DELETE", "vhosts/depot", "");
+  }
+
+  @Test
+  void aShovelFromAQueueToItselfIsRefusedUnlessItEnds() {
+    String set = "bridge set round --plan src-uri=amqp:// src-queue=a dest-uri=amqp:///%2F ";
+    assertThat(quorate.fail(set + "dest-queue=a")).contains("destination is the source queue 'a'");
+    assertThat(quorate.fail(set + "dest-exchange= dest-exchange-key=a")).contains("for ever");
+    quorate.succeed(set + "dest-queue=a src-delete-after=queue-length");
+  }
+
+  @Test
   void aShovelIsSetPausedResumedAndDeleted() throws Exception {
     fill("2024", 3);
     String status = "shovels/vhost/%2F/copy";
@@ -117,11 +137,13 @@ class BridgeAdministrationTest {
 
     api.succeed("PUT", "shovels/%2F/copy/pause", "");
     await(status, "\"state\":\"paused\"");
+    await(status, "\"forwarded\":3");
     await("queues/%2F/2024", "\"consumers\":0");
     fill("2024", 2);
     assertThat(channel.messageCount("2024")).isEqualTo(2);
     quorate.succeed("bridge resume copy");
     await("queues/%2F/2025", "\"messages\":5");
+    await(status, "\"forwarded\":5");
     assertThat(api.status("DELETE", status + "/restart")).isEqualTo(204);
     assertThat(api.status("DELETE", "shovels/vhost/%2F/none/restart")).isEqualTo(404);
     assertThat(quorate.succeed("bridge delete copy")).contains("is deleted");

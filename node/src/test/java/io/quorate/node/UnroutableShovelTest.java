@@ -121,7 +121,7 @@ class UnroutableShovelTest extends ShovelFixture {
     target.queueBind(to, to, "new");
     if (route.isTargetRemote) {
       api.succeed("DELETE", "shovels/vhost/%2F/" + name + "/restart", "");
-      awaitCounts(0, 0);
+      awaitCounts(0, 50);
     }
     restoreAll(ids, "");
     assertThat(receive(target, to, 50)).isEqualTo(numbers(50));

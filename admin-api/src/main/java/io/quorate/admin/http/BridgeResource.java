@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 record BridgeResource(Services services) implements Routes.Resource {
 
   /**
+   * @param srcVhost null unless the source is in this cluster; {@code destVhost} likewise
    * @param progress null if no node that replies runs it
    */
   record ShovelView(
@@ -39,12 +40,14 @@ record BridgeResource(Services services) implements Routes.Resource {
       @Nullable String reason,
       @Nullable String blockedStatus,
       @Nullable String srcUri,
+      @Nullable String srcVhost,
       @Nullable String srcProtocol,
       @Nullable String srcAddress,
       @Nullable String srcQueue,
       @Nullable String srcExchange,
       @Nullable String srcExchangeKey,
       @Nullable String destUri,
+      @Nullable String destVhost,
       @Nullable String destProtocol,
       @Nullable String destAddress,
       @Nullable String destQueue,
@@ -86,6 +89,7 @@ record BridgeResource(Services services) implements Routes.Resource {
       @Nullable String error,
       @Nullable String upstream,
       @Nullable String uri,
+      @Nullable String upstreamVhost,
       @Nullable String exchange,
       @Nullable String upstreamExchange,
       @Nullable String queue,
@@ -213,12 +217,14 @@ record BridgeResource(Services services) implements Routes.Resource {
         status.reason().isEmpty() ? null : status.reason(),
         isRunning ? word(status.state()) : null,
         details.get("src_uri"),
+        details.get("src_vhost"),
         details.get("src_protocol"),
         details.get("src_address"),
         details.get("src_queue"),
         details.get("src_exchange"),
         details.get("src_exchange_key"),
         details.get("dest_uri"),
+        details.get("dest_vhost"),
         details.get("dest_protocol"),
         details.get("dest_address"),
         details.get("dest_queue"),
@@ -279,6 +285,7 @@ record BridgeResource(Services services) implements Routes.Resource {
         status.reason().isEmpty() ? null : status.reason(),
         details.get("upstream"),
         details.get("uri"),
+        details.get("upstream_vhost"),
         details.get("exchange"),
         details.get("upstream_exchange"),
         details.get("queue"),

@@ -149,7 +149,11 @@ public final class Federation implements Planner {
     details.put(type, name);
     details.put("upstream_" + type, upstreamName);
     details.put("upstream", upstream.name());
-    details.put("uri", upstream.givenUris().get(0).toString());
+    BridgeUri uri = upstream.givenUris().get(0);
+    details.put("uri", uri.toString());
+    if (uri.isLocal()) {
+      details.put("upstream_vhost", uri.vhost());
+    }
     int id = (vhost + "/" + key(type, vhost, name, upstream, upstreamName).name()).hashCode();
     details.put("id", "%08x".formatted(id));
     return details;

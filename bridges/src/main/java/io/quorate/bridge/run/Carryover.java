@@ -14,13 +14,22 @@ record Carryover(
     StreamPlace place,
     HeldMemory memory,
     RemoteSource.Prefetch prefetch,
-    StandIn standIn) {
+    StandIn standIn,
+    Counts counts) {
+
+  /** The messages of the runs that have stopped. For the loop. */
+  static final class Counts {
+    long forwarded;
+    long unroutable;
+  }
+
   static Carryover of(Context context, BridgeSpec spec, HeldMemory memory, StandIn standIn) {
     return new Carryover(
         new Returns(),
         new StreamPlace(context, spec),
         memory,
         new RemoteSource.Prefetch(),
-        standIn);
+        standIn,
+        new Counts());
   }
 }

@@ -339,6 +339,10 @@ final class Run {
   }
 
   private void onStopped() {
+    if (work != null) {
+      carryover.counts().forwarded += work.forwarded();
+      carryover.counts().unroutable += work.unroutable();
+    }
     try {
       hooks.close();
     } finally {
@@ -351,7 +355,7 @@ final class Run {
     details.putAll(hooks.details());
     BridgeSpec.Key key = spec.key();
     return work == null
-        ? idle(spec, node, sinceMs)
+        ? idle(spec, node, sinceMs, carryover.counts())
         : new Status(
             key.kind(),
             key.vhost(),
@@ -360,8 +364,8 @@ final class Run {
             state,
             sinceMs,
             reason,
-            work.forwarded(),
-            work.unroutable(),
+            carryover.counts().forwarded + work.forwarded(),
+            carryover.counts().unroutable + work.unroutable(),
             work.noRoute(),
             sourceId(),
             work.held(),
@@ -381,7 +385,7 @@ final class Run {
   }
 
   /** Of a bridge that is paused, or that no node has started. */
-  static Status idle(BridgeSpec spec, int node, long sinceMs) {
+  static Status idle(BridgeSpec spec, int node, long sinceMs, Carryover.Counts counts) {
     BridgeSpec.Key key = spec.key();
     State state = spec.options().isPaused() ? State.PAUSED : State.STARTING;
     return new Status(
@@ -392,8 +396,8 @@ final class Run {
         state,
         sinceMs,
         "",
-        0,
-        0,
+        counts.forwarded,
+        counts.unroutable,
         null,
         0,
         0,

@@ -408,7 +408,7 @@ final class Runner implements AutoCloseable {
             if (run != null && !run.isStopping()) {
               all.add(run.status(cluster.nodeId()));
             } else if (withOthers) {
-              all.add(Run.idle(spec, 0, System.currentTimeMillis()));
+              all.add(Run.idle(spec, 0, System.currentTimeMillis(), new Carryover.Counts()));
             }
           }
           return all;

@@ -111,6 +111,11 @@ final class ShovelReader {
 
   void check(@Nullable UserDefinition user) {
     BridgeSpec spec = spec();
+    if (isLoop(spec)) {
+      throw keys.invalid(
+          "the destination is the source queue '%s', so its messages would go round for ever: expected another queue"
+              .formatted(spec.source().queue()));
+    }
     List<BridgeUri> targets = spec.destination() instanceof To to ? to.uris() : List.of();
     Stream.concat(spec.source().uris().stream(), targets.stream())
         .filter(BridgeUri::isLocal)
@@ -126,6 +131,20 @@ final class ShovelReader {
           RefusedException.Reason.ACCESS_REFUSED,
           "the user_id of another user needs the tag impersonator");
     }
+  }
+
+  /** A shovel with a limit ends, and can so move messages to the end of their queue. */
+  private static boolean isLoop(BridgeSpec spec) {
+    From from = spec.source();
+    if (spec.options().limit() != Options.UNLIMITED || from.choice() != null) {
+      return false;
+    } else if (spec.destination() instanceof Amqp10Target target) {
+      return from.isAmqp10() && from.isSameQueue(target.uris(), target.address());
+    } else if (spec.destination() instanceof To to && !from.isAmqp10()) {
+      String queue = "".equals(to.exchange()) ? to.routingKey() : to.queue();
+      return queue != null && from.isSameQueue(to.uris(), queue);
+    }
+    return false;
   }
 
   private boolean isAmqp10(String side) {
@@ -151,6 +170,9 @@ final class ShovelReader {
     uris = protocol.equals("local") ? uris.stream().map(BridgeUri::asLocal).toList() : uris;
     details.put(side + "_protocol", protocol);
     details.put(side + "_uri", uris.get(0).toString());
+    if (uris.get(0).isLocal()) {
+      details.put(side + "_vhost", uris.get(0).vhost());
+    }
     return uris;
   }
 

@@ -378,7 +378,9 @@ class FederationIT {
     broker.list(path).get(0).asMap().forEach((name, value) -> fields.put(name, value.toString()));
     List.of("node", "id", "timestamp").forEach(name -> fields.replace(name, "any"));
     // RabbitMQ's link is a client of its own broker, whose channel has the count of messages.
-    fields.keySet().removeAll(List.of("local_connection", "local_channel", "forwarded"));
+    fields
+        .keySet()
+        .removeAll(List.of("local_connection", "local_channel", "forwarded", "upstream_vhost"));
     return fields;
   }
 

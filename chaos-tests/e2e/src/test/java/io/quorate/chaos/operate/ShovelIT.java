@@ -474,7 +474,8 @@ class ShovelIT {
     Map<String, String> fields = new TreeMap<>();
     status.entrySet().forEach(field -> fields.put(field.getKey(), field.getValue().toString()));
     fields.values().removeIf("null"::equals);
-    List.of("exactly_once", "unroutable").forEach(fields::remove); // only Quorate has them
+    // Only Quorate has these fields.
+    List.of("exactly_once", "unroutable", "src_vhost", "dest_vhost").forEach(fields::remove);
     List.of("node", "timestamp").forEach(key -> fields.replace(key, "any"));
     return fields.toString();
   }

@@ -68,11 +68,14 @@ final class BridgeText {
             "FROM",
             one ->
                 details(
-                    one,
-                    "src_uri uri src_queue src_exchange src_address upstream_queue upstream_exchange"))
+                        one,
+                        "src_uri uri src_queue src_exchange src_address upstream_queue upstream_exchange")
+                    + place(one, "src_vhost upstream_vhost"))
         .left(
             "TO",
-            one -> details(one, "dest_uri dest_queue dest_exchange dest_address queue exchange"))
+            one ->
+                details(one, "dest_uri dest_queue dest_exchange dest_address queue exchange")
+                    + place(one, "dest_vhost"))
         .print(out);
     for (Bridge bridge : bridges) {
       if (!bridge.getReason().isEmpty()) {
@@ -85,6 +88,12 @@ final class BridgeText {
                     .formatted(bridge.getName(), bridge.getNoRoute())));
       }
     }
+  }
+
+  /** Only an end in this cluster has such a key. */
+  private static String place(Bridge bridge, String keys) {
+    String vhost = details(bridge, keys);
+    return vhost.isEmpty() ? "" : " in " + vhost;
   }
 
   /**

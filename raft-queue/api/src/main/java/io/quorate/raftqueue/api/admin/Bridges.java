@@ -80,7 +80,8 @@ public interface Bridges {
    * @param node 0 if no node that replies runs it
    * @param sinceMs when it entered its state, in milliseconds since 1970
    * @param reason why it is blocked or terminated; else empty
-   * @param forwarded messages that the destination has taken since the bridge began on this node
+   * @param forwarded messages that the destination has taken since the bridge began on this node,
+   *     also before a pause or a restart
    * @param unroutable messages since then that a shovel's exchange had no queue for
    * @param noRoute names the route of the latest of them, until it is known to lead to a queue
    * @param sourceId of the queue that it reads; 0 unless that is in this cluster
@@ -89,7 +90,8 @@ public interface Bridges {
    * @param idleMs since the destination last took a message, or since the start
    * @param isExactlyOnce whether its present ends prevent duplicates
    * @param details further fields by RabbitMQ's names, without secrets: {@code src_uri}, {@code
-   *     dest_uri}, {@code src_protocol}, {@code src_queue} and so on
+   *     dest_uri}, {@code src_protocol}, {@code src_queue} and so on. An end in this cluster also
+   *     has {@code src_vhost}, {@code dest_vhost} or {@code upstream_vhost}
    */
   record Status(
       String kind,
