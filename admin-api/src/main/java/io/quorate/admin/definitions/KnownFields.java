@@ -1,6 +1,5 @@
 package io.quorate.admin.definitions;
 
-import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.quorate.raftqueue.settings.Suggestions;
@@ -105,7 +104,7 @@ final class KnownFields {
 
   /** Warns of a field of the top level that is neither known nor a near miss. */
   void warnAtTop(String field, JsonElement value, int line) {
-    if (!isEmpty(value)) {
+    if (UnknownField.isSet(value)) {
       report.addWarning(
           Definition.withLine(
               "%s '%s' is left out: expected one of %s"
@@ -137,16 +136,10 @@ final class KnownFields {
       if (known.contains(field) || reported.contains(place + "." + field)) {
         continue;
       }
-      Optional<String> meant = Suggestions.nearMiss(field, known);
-      if (meant.isPresent()) {
-        throw new IllegalArgumentException(explain(field, meant.get()));
-      }
-      if (!isEmpty(json.get(field))) {
-        Optional<String> whole =
-            Suggestions.withWord(field, known.stream().filter(one -> !json.has(one)).toList());
-        if (whole.isPresent()) {
-          throw new IllegalArgumentException(explain(field, whole.get()));
-        }
+      UnknownField unknown = UnknownField.of(new JsonItem(json), field, known);
+      if (unknown.meant().isPresent()) {
+        throw new IllegalArgumentException(explain(field, unknown.meant().get()));
+      } else if (unknown.isSet()) {
         reported.add(place + "." + field);
         report.addWarning(
             Definition.withLine(
@@ -155,15 +148,5 @@ final class KnownFields {
                 line));
       }
     }
-  }
-
-  /** Such a value asks for nothing, as {@code "tracing": false}. */
-  private static boolean isEmpty(JsonElement value) {
-    if (value.isJsonPrimitive()) {
-      return Set.of("", "false").contains(value.getAsString());
-    }
-    return value instanceof JsonArray array
-        ? array.isEmpty()
-        : !(value instanceof JsonObject object) || object.isEmpty();
   }
 }

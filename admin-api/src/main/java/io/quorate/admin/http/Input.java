@@ -1,9 +1,8 @@
 package io.quorate.admin.http;
 
-import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
 import io.quorate.admin.definitions.JsonItem;
+import io.quorate.admin.definitions.UnknownField;
 import io.quorate.raftqueue.settings.Suggestions;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -196,14 +195,14 @@ record Input(Endpoint endpoint, List<Endpoint> all, Warnings warnings) {
     }
     List<String> known = endpoint.fieldNames();
     for (String name : unknownFields(body)) {
-      boolean isSet = isSet(body.json().get(name));
-      refuseSlip("field", name, known);
-      refuseMisplaced("field", name, endpoint.parameterNames(), "in the URL");
-      refuseSafeguard("field", name, isSet);
-      if (isSet && endpoint.isChange()) {
-        refuseWord(name, known.stream().filter(one -> !body.has(one)).toList());
+      UnknownField field = UnknownField.of(body, name, known);
+      if (field.meant().isPresent()) {
+        throw HttpError.badRequest(
+            "unknown field %s: expected '%s'".formatted(quoted(name), field.meant().get()));
       }
-      if (isSet || endpoint.isOwn()) {
+      refuseMisplaced("field", name, endpoint.parameterNames(), "in the URL");
+      refuseSafeguard("field", name, field.isSet());
+      if (field.isSet() || endpoint.isOwn()) {
         doubt(unknown("field", name, known));
       }
     }
@@ -224,7 +223,7 @@ record Input(Endpoint endpoint, List<Endpoint> all, Warnings warnings) {
         };
     String meant = path.get(part);
     if (meant != null
-        && isSet(value)
+        && UnknownField.isSet(value)
         && !(value.isJsonPrimitive() && value.getAsString().equals(meant))) {
       doubt(
           "the field '%s' has no effect: expected %s as in the path, got %s"
@@ -240,7 +239,7 @@ record Input(Endpoint endpoint, List<Endpoint> all, Warnings warnings) {
   /** For a body that lacks a field which matters, so that any unknown one may stand for it. */
   void refuseUnknownFields(JsonItem body, String expected) {
     for (String name : unknownFields(body)) {
-      if (isSet(body.json().get(name))) {
+      if (UnknownField.isSet(body.json().get(name))) {
         throw HttpError.badRequest(
             "unknown field %s: expected %s".formatted(quoted(name), expected));
       }
@@ -279,27 +278,9 @@ record Input(Endpoint endpoint, List<Endpoint> all, Warnings warnings) {
     return unknown;
   }
 
-  /** Libraries send each field of their classes, also those that their user has not set. */
-  private static boolean isSet(JsonElement value) {
-    if (value instanceof JsonObject object) {
-      return !object.isEmpty();
-    } else if (value instanceof JsonArray array) {
-      return !array.isEmpty();
-    }
-    return !value.isJsonNull() && !List.of("", "false", "0").contains(value.getAsString());
-  }
-
   private static void refuseSlip(String kind, String name, Collection<String> known) {
     if (Suggestions.nearMiss(start(name), known).isPresent()) {
       throw HttpError.badRequest(unknown(kind, name, known));
-    }
-  }
-
-  private static void refuseWord(String name, List<String> absent) {
-    Optional<String> meant = Suggestions.withWord(name, absent);
-    if (meant.isPresent()) {
-      throw HttpError.badRequest(
-          "unknown field %s: expected '%s'".formatted(quoted(name), meant.get()));
     }
   }
 
