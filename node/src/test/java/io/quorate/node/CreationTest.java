@@ -63,6 +63,9 @@ class CreationTest {
     nodes = TestNodes.start(directory, 3, Map.of());
     api = new ApiCalls(nodes.api(1), "guest:guest");
     api.succeed("PUT", "vhosts/depot", "{}");
+    // The shovel would otherwise declare them while a test compares the definitions.
+    api.succeed("PUT", "queues/%2F/in", "{}");
+    api.succeed("PUT", "queues/%2F/out1", "{}");
     api.succeed("PUT", "users/bob", "{'password_hash':'','tags':'management'}");
   }
 

@@ -101,7 +101,7 @@ public final class ImportReport {
   }
 
   /** Whether the rest can be imported without what is refused. */
-  boolean canSkipRefused() {
+  public boolean canSkipRefused() {
     return needed.count == 0;
   }
 

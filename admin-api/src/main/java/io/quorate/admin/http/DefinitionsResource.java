@@ -47,11 +47,15 @@ record DefinitionsResource(Services services) implements Routes.Resource {
           "metadata object?",
           "limits array?");
 
+  /**
+   * @param canSkipRefused whether skip_refused imports the rest; true also if nothing is refused
+   */
   record ImportReportView(
       boolean applied,
       Map<String, ImportReport.Counts> counts,
       List<String> changed,
       List<String> refused,
+      boolean canSkipRefused,
       List<String> warnings,
       List<String> omitted,
       @Nullable ChangeImpact impact) {}
@@ -145,6 +149,7 @@ record DefinitionsResource(Services services) implements Routes.Resource {
         report.counts(),
         report.changed(),
         report.refused(),
+        report.canSkipRefused(),
         report.warnings(),
         report.omitted(),
         impact);
