@@ -128,6 +128,12 @@ class OpenApiTest {
     for (String one : endpoint.query()) {
       parameters.add(SHARED.contains(one) ? shared("parameters", name(one)) : queryParameter(one));
     }
+    if (endpoint.canCreateOnly()) {
+      JsonObject header = parameter(Endpoint.IF_NONE_MATCH, "header", "string");
+      header.getAsJsonObject("schema").addProperty("const", "*");
+      header.addProperty("description", "only creates; a name that is taken is refused with 412");
+      parameters.add(header);
+    }
     JsonObject operation =
         Json.object(
             "operationId",
