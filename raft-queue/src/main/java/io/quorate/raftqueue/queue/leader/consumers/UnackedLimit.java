@@ -8,17 +8,31 @@ import java.util.function.LongSupplier;
 /**
  * Bounds the unacknowledged messages of a shard. Each takes memory that no page file can take over,
  * and the prefetch bounds only those of one consumer.
+ *
+ * <p>Below the limit, every consumer gets messages. Beyond it there is a reserve, and a consumer
+ * gets messages while it has fewer than a share of what is left of that reserve.
+ *
+ * <p>Invariant: no consumer is stopped while one with more messages goes on. The shard has no more
+ * than the limit, the reserve, and {@link #MIN_SHARE} for each consumer.
  */
 public final class UnackedLimit {
 
-  /** A consumer may always have so many, so that those who ack are not stopped by the others. */
-  private static final int ALWAYS_ALLOWED = 10;
+  /** A consumer may have so many even if the reserve is used up. */
+  private static final int MIN_SHARE = 10;
+
+  private static final int RESERVES_IN_LIMIT = 4;
+
+  /** A further greedy consumer leaves most of the reserve to the others. */
+  private static final int SHARES_IN_RESERVE = 16;
 
   private final LongSupplier limit;
   private final LongConsumer touch;
   private final LongConsumer onStopped;
   private final Set<Long> waitingQueues = new LinkedHashSet<>();
   private long count;
+
+  /** The highest {@link #count} at which one of {@link #waitingQueues} was stopped. */
+  private long stoppedAt;
 
   /**
    * @param onStopped receives a queue whose consumers begin to wait
@@ -34,6 +48,7 @@ public final class UnackedLimit {
     if (!isReachedBy(consumer)) {
       return true;
     }
+    stoppedAt = Math.max(stoppedAt, count);
     if (waitingQueues.add(consumer.queueId())) {
       onStopped.accept(consumer.queueId());
     }
@@ -44,7 +59,7 @@ public final class UnackedLimit {
   public boolean stopsAny(long queueId, Iterable<Consumer> consumers) {
     if (waitingQueues.contains(queueId)) {
       for (Consumer consumer : consumers) {
-        if (isSubject(consumer) && consumer.credit > 0) {
+        if (hasItsShare(consumer) && consumer.credit > 0) {
           return true;
         }
       }
@@ -52,12 +67,19 @@ public final class UnackedLimit {
     return false;
   }
 
-  private static boolean isSubject(Consumer consumer) {
-    return consumer.unacked >= ALWAYS_ALLOWED && !consumer.autoAck();
+  /** Whether a consumer of a queue has been stopped, so that it may wait for its own acks. */
+  public boolean awaitsAcks(long queueId) {
+    return !waitingQueues.isEmpty() && waitingQueues.contains(queueId);
+  }
+
+  private boolean hasItsShare(Consumer consumer) {
+    long reserve = limit.getAsLong() / RESERVES_IN_LIMIT;
+    long left = reserve - Math.max(0, count - limit.getAsLong());
+    return consumer.unacked >= Math.max(MIN_SHARE, left / SHARES_IN_RESERVE) && !consumer.autoAck();
   }
 
   public boolean isReachedBy(Consumer consumer) {
-    return isSubject(consumer) && count >= limit.getAsLong();
+    return consumer.unacked >= MIN_SHARE && count >= limit.getAsLong() && hasItsShare(consumer);
   }
 
   public void onAdded() {
@@ -69,10 +91,11 @@ public final class UnackedLimit {
     if (waitingQueues.isEmpty()) {
       return;
     }
-    if (count < limit.getAsLong() / 8 * 7) { // so that not every ack wakes all queues
+    if (count < stoppedAt - limit.getAsLong() / 8) { // so that not every ack wakes all queues
       waitingQueues.forEach(touch::accept);
       waitingQueues.clear();
-    } else {
+      stoppedAt = 0;
+    } else if (waitingQueues.contains(consumer.queueId())) {
       touch.accept(consumer.queueId());
     }
   }

@@ -145,7 +145,7 @@ final class FifoReleases implements QueueLeader.Releases {
 
   @Override
   public boolean isAckAwaited() {
-    return queue.dispatch().awaitsAcks(queue);
+    return queue.dispatch().awaitsAcks(queue) || queue.leaders.unackedLimit.awaitsAcks(queue.id());
   }
 
   @Override

@@ -91,11 +91,15 @@ public final class QueueLeaders extends Scheduler {
     this.factory = factory;
     this.context = context;
     this.isConsumerWaiting = isConsumerWaiting;
+    StoppedConsumersLog log = new StoppedConsumersLog(context);
     this.unackedLimit =
         new UnackedLimit(
             () -> context.bounds().unacked(),
             this::touchIfAwake,
-            new StoppedConsumersLog(context)::onStopped);
+            queueId -> {
+              context.requestFlush(); // the acks that make room may be delayed
+              log.onStopped(queueId);
+            });
     this.beganNanos = context.nanoTime();
     context.state().outboxes().forEach(outbox -> outbox(outbox.id()));
   }

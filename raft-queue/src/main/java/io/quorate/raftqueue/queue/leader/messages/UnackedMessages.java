@@ -413,7 +413,7 @@ public final class UnackedMessages {
 
   /** Whether a message waits for its ack before it is sent to a consumer with auto-ack. */
   public boolean anyAutoAcked(Consumer consumer) {
-    return consumer.autoAck() && all().anyMatch(message -> message.consumer() == consumer);
+    return consumer.autoAck() && consumer.unacked > 0;
   }
 
   /** For each consumer with messages, when it got the oldest of them. */
