@@ -106,7 +106,10 @@ final class ClientMoves {
         ForgetMoved.Builder forget = ForgetMoved.newBuilder().setQueueId(queueId);
         client.send(Operation.newBuilder().setForgetMoved(forget).build(), outcome -> {});
       }
-      boolean isPending = client.operations.anyFor(queueId) || client.requests.anyFor(queueId);
+      boolean isPending =
+          client.lines.has(queueId)
+              || client.operations.anyFor(queueId)
+              || client.requests.anyFor(queueId);
       if (isPending) {
         awaited.add(queueId);
       }

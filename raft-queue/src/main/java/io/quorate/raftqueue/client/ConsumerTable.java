@@ -12,6 +12,7 @@ import io.quorate.log.v1.DeliveredMessages;
 import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.OperationOrBuilder;
 import io.quorate.raftqueue.api.stats.LocalConsumers;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -77,10 +78,8 @@ final class ConsumerTable {
   /** Without the credit that is still to be sent, which follows in the same message. */
   void addStates(long queueId, QueueHandover.Builder handover) {
     List<ClientConsumer> ofQueue = allOf(queueId);
-    Map<Long, Long> latest = new HashMap<>();
-    ofQueue.forEach(consumer -> consumer.addLatest(latest));
+    forgetLostMessages(ofQueue);
     for (ClientConsumer consumer : ofQueue) {
-      consumer.retain(latest);
       if (isHandedOver(consumer)) {
         handover.addConsumers(
             consumer
@@ -276,11 +275,21 @@ final class ConsumerTable {
    * node was away, and does not know that it has lost it.
    */
   void forgetLostMessages() {
-    Map<Long, Map<Long, Long>> latest = new HashMap<>();
+    Map<Long, List<ClientConsumer>> holders = new HashMap<>();
     for (ClientConsumer consumer : consumers.values()) {
-      consumer.addLatest(latest.computeIfAbsent(consumer.queue().id(), id -> new HashMap<>()));
+      if (consumer.hasUnacked()) {
+        holders.computeIfAbsent(consumer.queue().id(), id -> new ArrayList<>(1)).add(consumer);
+      }
     }
-    consumers.values().forEach(one -> one.retain(latest.getOrDefault(one.queue().id(), Map.of())));
+    holders.values().forEach(ConsumerTable::forgetLostMessages);
+  }
+
+  private static void forgetLostMessages(List<ClientConsumer> ofQueue) {
+    if (ofQueue.size() > 1) {
+      Map<Long, Long> latest = new HashMap<>();
+      ofQueue.forEach(consumer -> consumer.addLatest(latest));
+      ofQueue.forEach(consumer -> consumer.retain(latest));
+    }
   }
 
   /** Adds all active consumers, with their whole credit, for a new leader. */

@@ -1,7 +1,6 @@
 package io.quorate.raftqueue.client;
 
 import io.quorate.raftqueue.api.message.Completion;
-import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.api.message.Outcome;
 import java.util.Arrays;
 import java.util.function.BiConsumer;
@@ -35,10 +34,9 @@ public final class JoinedCompletion implements Completion {
     target.done(joined);
   }
 
-  /** Splits an operation whose positions would not fit into a Raft entry. */
+  /** Splits an operation whose positions are more than a slice. */
   static void split(
-      long[] positions, Completion completion, BiConsumer<long[], Completion> operation) {
-    int max = MessageSize.MAX_POSITIONS;
+      long[] positions, int max, Completion completion, BiConsumer<long[], Completion> operation) {
     if (positions.length <= max) {
       operation.accept(positions, completion);
       return;

@@ -87,6 +87,7 @@ final class LeaderMessages {
     if (operations.isForgottenBy(lastSequence)) {
       // The local shard of a node that was restarted: its queues are gone. The leader was sent
       // consumers of theirs, so attach once more without them.
+      client.lines.endSession();
       operations.restart(lastSequence, callbacks);
       requests.restart(Refusals.restarted(), callbacks);
       connection.attachAgain();

@@ -8,8 +8,10 @@ import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +40,10 @@ final class PendingRequests {
   private final Map<Long, Pending> requests = new LinkedHashMap<>();
   private final ArrayDeque<Request> unsent = new ArrayDeque<>();
   private final Map<Long, Pending> expired = new HashMap<>();
+
+  /** The ids of those of {@link #requests} that are {@link #isNumbered}, in their order. */
+  private final Set<Long> numbered = new LinkedHashSet<>();
+
   private long ticks;
   private int purges;
   private long replies;
@@ -45,6 +51,9 @@ final class PendingRequests {
   void add(Request request, CompletableFuture<Reply> future, @Nullable ClientConsumer consumer) {
     requests.put(request.getId(), new Pending(request, future, consumer, ticks));
     purges += request.hasPurge() ? 1 : 0;
+    if (isNumbered(request)) {
+      numbered.add(request.getId());
+    }
     unsent.add(request);
   }
 
@@ -97,12 +106,7 @@ final class PendingRequests {
 
   /** The first purge or deletion without a reply; {@code next} if there is none. */
   long firstNumbered(long next) {
-    for (Pending pending : requests.values()) {
-      if (isNumbered(pending.request())) {
-        return pending.request().getId();
-      }
-    }
-    return next;
+    return numbered.isEmpty() ? next : numbered.iterator().next();
   }
 
   /** Whether the leader keeps the result of a request, since repeating it would do harm. */
@@ -126,7 +130,7 @@ final class PendingRequests {
     replies++;
     Pending pending = requests.remove(id);
     if (pending != null) {
-      countPurge(pending);
+      onRemoved(pending);
     }
     return pending;
   }
@@ -154,7 +158,7 @@ final class PendingRequests {
       if (attached && !unsent.remove(pending.request())) {
         expired.put(id, pending);
       }
-      countPurge(pending);
+      onRemoved(pending);
     }
     if (!attached) {
       unsent.clear(); // resend() adds the others
@@ -162,7 +166,8 @@ final class PendingRequests {
     return late;
   }
 
-  private void countPurge(Pending removed) {
+  private void onRemoved(Pending removed) {
+    numbered.remove(removed.request().getId());
     purges -= removed.request().hasPurge() ? 1 : 0;
   }
 
@@ -173,6 +178,7 @@ final class PendingRequests {
     }
     requests.clear();
     unsent.clear();
+    numbered.clear();
     purges = 0;
   }
 

@@ -69,6 +69,7 @@ public final class ShardClient {
   // Guarded by lock.
   final ConsumerTable consumers = new ConsumerTable();
   final PendingOperations operations;
+  final ReleaseLines lines;
   final PendingRequests requests = new PendingRequests();
   final LeaderConnection connection;
   final ClientMoves moves = new ClientMoves(this, consumers);
@@ -90,6 +91,7 @@ public final class ShardClient {
     this.moved = moved;
     this.inFlightBytes = inFlightBytes;
     this.operations = new PendingOperations(consumers, inFlightBytes, moves::onTurnedAway);
+    this.lines = new ReleaseLines(operations);
     this.connection =
         new LeaderConnection(shard, session, ids, lock, consumers, operations, requests, moves);
     this.messages = new LeaderMessages(this, consumers, operations, requests, connection);
@@ -108,6 +110,11 @@ public final class ShardClient {
    */
   public void limitSending(LongSupplier unconfirmedBytes) {
     operations.windowBytes = unconfirmedBytes;
+  }
+
+  /** Changes the size of the slices in which it sends releases. To be called before the first. */
+  public void limitSlices(int messages) {
+    lines.sliceMessages = messages;
   }
 
   /** Numbers a message that a consumer receives. The caller holds the lock. */
@@ -252,6 +259,7 @@ public final class ShardClient {
       BiFunction<Operation.Builder, DeliveredMessages, Operation.Builder> kind) {
     JoinedCompletion.split(
         positions,
+        lines.sliceMessages,
         completion,
         (some, done) -> {
           DeliveredMessages.Builder messages =
@@ -287,7 +295,7 @@ public final class ShardClient {
       if (!isServing()) {
         refusal = connection.isClosed() ? Outcome.UNKNOWN : Outcome.REJECTED;
       } else if (routes == null || routes.isEmpty() || !NamedQueues.any(operation, isElsewhere)) {
-        operations.add(operation, bytes, completion, consumers.releases(operation), urgent);
+        add(operation, bytes, completion, urgent);
         if (isNested) {
           connection.scheduleSender();
         } else {
@@ -310,6 +318,24 @@ public final class ShardClient {
           };
       routes.divert(operation.build(), shard, bytes == 0 ? completion : counted, urgent);
     }
+  }
+
+  private void add(Operation.Builder operation, long bytes, Completion completion, boolean urgent) {
+    if (operation.hasAck() || operation.hasRequeue()) {
+      DeliveredMessages messages = operation.hasAck() ? operation.getAck() : operation.getRequeue();
+      lines.addRelease(
+          messages.getQueueId(),
+          Math.min(messages.getPositionsCount(), lines.sliceMessages),
+          () -> number(operation, bytes, completion, urgent));
+    } else {
+      lines.sendBefore(operation);
+      number(operation, bytes, completion, urgent);
+    }
+  }
+
+  private void number(
+      Operation.Builder operation, long bytes, Completion completion, boolean urgent) {
+    operations.add(operation, bytes, completion, consumers.releases(operation), urgent);
   }
 
   boolean isServing() {
@@ -380,7 +406,7 @@ public final class ShardClient {
       if (!isServing()) {
         refusal = connection.isClosed() ? Refusals.stopping() : Refusals.unreachable();
       } else if (routes == null || !isElsewhere(request.getQueueId())) {
-        add(request, consumer, future);
+        addBehindReleases(request, consumer, future);
         return;
       }
     }
@@ -389,6 +415,18 @@ public final class ShardClient {
     } else if (routes != null) {
       routes.divert(
           request.getQueueId(), shard, new Detained.Question(request.build(), future, consumer));
+    }
+  }
+
+  private void addBehindReleases(
+      Request.Builder request, @Nullable ClientConsumer consumer, CompletableFuture<Reply> future) {
+    if (request.hasPurge()) { // it cannot wait in line, where later messages would overtake it
+      lines.sendAllOf(request.getQueueId());
+    }
+    if (lines.has(request.getQueueId())) {
+      lines.addRequest(request.getQueueId(), future, () -> add(request, consumer, future));
+    } else {
+      add(request, consumer, future);
     }
   }
 
@@ -422,14 +460,16 @@ public final class ShardClient {
       if (connection.grants != null) {
         connection.grants.tick();
       }
-      List<PendingRequests.Pending> expired;
+      List<CompletableFuture<?>> late = new ArrayList<>();
       synchronized (lock) {
-        expired = requests.expire(limit, connection.isAttached());
+        List<PendingRequests.Pending> expired = requests.expire(limit, connection.isAttached());
         if (expired.stream().anyMatch(pending -> pending.request().hasPurge())) {
           connection.scheduleSender(); // operations that waited for the purge
         }
+        expired.forEach(pending -> late.add(pending.future()));
+        lines.expire(limit, late);
       }
-      expired.forEach(pending -> pending.future().completeExceptionally(Refusals.noReply()));
+      late.forEach(reply -> reply.completeExceptionally(Refusals.noReply()));
     }
   }
 
@@ -447,6 +487,7 @@ public final class ShardClient {
     handle(
         callbacks -> {
           if (connection.abandon()) {
+            lines.endSession();
             operations.restart(0, callbacks);
             requests.restart(Refusals.unreachable(), callbacks);
             consumers.endAll(callbacks);
@@ -489,6 +530,9 @@ public final class ShardClient {
       List<Runnable> callbacks = new ArrayList<>();
       synchronized (lock) {
         event.accept(callbacks);
+        if (lines.advance()) {
+          connection.scheduleSender();
+        }
         if (moved != null) {
           moves.notifyAwaited(moved, callbacks);
         }
@@ -507,6 +551,7 @@ public final class ShardClient {
       if (!connection.close()) {
         return;
       }
+      lines.endSession();
       operations.finishAll(Outcome.UNKNOWN, callbacks);
       requests.close(callbacks);
       moves.close(callbacks);

@@ -7,6 +7,7 @@ import io.quorate.log.v1.Run;
 import io.quorate.log.v1.Session;
 import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.api.stream.Block;
+import io.quorate.raftqueue.queue.leader.context.Operations;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.util.ArrayDeque;
 import java.util.Objects;
@@ -41,7 +42,8 @@ final class BatchPipeline {
    * @param awaited number of operations that clients wait for
    * @param sinceNanos when its first operation was added
    */
-  private record FullBatch(Batch batch, int operations, int awaited, long cost, long sinceNanos) {}
+  private record FullBatch(
+      Batch batch, int operations, int awaited, long cost, long ownSteps, long sinceNanos) {}
 
   private final BiConsumer<byte[], Object> propose;
   private final EventLoop loop;
@@ -59,6 +61,12 @@ final class BatchPipeline {
   private long openBytes;
   private int openOperations;
   private int openQueuesEntered;
+  private long openOwnSteps;
+
+  /** For each entry in flight, its part of {@link #ownSteps}. */
+  private final ArrayDeque<Long> ownStepsInFlight = new ArrayDeque<>();
+
+  private long ownSteps;
 
   /** Number of operations in the entry that was proposed last. */
   private int lastOperations;
@@ -127,6 +135,11 @@ final class BatchPipeline {
     openBytes += operation.getSerializedSize() + 4L;
     openOperations += weight;
     openQueuesEntered += operation.getEnqueue().getQueueIdsCount();
+    if (session == null) {
+      int steps = Operations.steps(operation);
+      openOwnSteps += steps;
+      ownSteps += steps;
+    }
     if (openBytes >= batchBytes || openQueuesEntered >= MAX_QUEUES_ENTERED) {
       closeBatch();
     }
@@ -151,14 +164,20 @@ final class BatchPipeline {
     // At the end: the level is at least the one that its operations were decided at.
     open.setLevel(level.getAsInt()).setTimeMs(clusterTimeMs.getAsLong());
     long cost = openBytes + MessageSize.QUEUE_COST * openQueuesEntered;
-    full.add(new FullBatch(open.build(), openOperations, awaited, cost, openSince));
+    full.add(new FullBatch(open.build(), openOperations, awaited, cost, openOwnSteps, openSince));
     open = Batch.newBuilder();
     run = null;
     openBytes = 0;
     openOperations = 0;
     openQueuesEntered = 0;
+    openOwnSteps = 0;
     awaited = 0;
     flushRequested = false;
+  }
+
+  /** See {@code LeaderContext.ownStepsInLog}. */
+  long ownSteps() {
+    return ownSteps;
   }
 
   /** A client waits for acks that were added. Later acks may be delayed again. */
@@ -176,6 +195,7 @@ final class BatchPipeline {
     if (stillLeads.getAsBoolean()) {
       Batch batch = Batch.newBuilder().setLevel(level.getAsInt()).setBackupMark(mark).build();
       window.onProposed(0);
+      ownStepsInFlight.add(0L);
       propose.accept(batch.toByteArray(), new Proposal(this, batch));
     }
   }
@@ -196,6 +216,7 @@ final class BatchPipeline {
       lastOperations = next.operations();
       usuallyAwaited = Math.max(next.awaited(), usuallyAwaited - (usuallyAwaited + 7) / 8);
       window.onProposed(next.cost());
+      ownStepsInFlight.add(next.ownSteps());
       hasUnannouncedCommit = false;
       // If it fails, ReplicatedState.onLeadershipLost ends this pipeline.
       propose.accept(next.batch().toByteArray(), new Proposal(this, next.batch()));
@@ -261,6 +282,7 @@ final class BatchPipeline {
   /** An entry of this pipeline was applied. */
   void applied() {
     window.onApplied();
+    ownSteps -= ownStepsInFlight.remove();
     if (lastOperations >= batchThreshold) {
       delayedUntil = loop.nanoTime() + loop.batchDelayNanos();
       delayed = true;

@@ -236,6 +236,11 @@ final class LeadingReplica implements LeaderContext {
   }
 
   @Override
+  public long ownStepsInLog() {
+    return pipeline.ownSteps();
+  }
+
+  @Override
   public void requestFlush() {
     pipeline.requestFlush();
   }

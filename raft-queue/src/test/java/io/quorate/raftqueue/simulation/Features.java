@@ -52,6 +52,9 @@ record Features(
   static final int MAX_BODY_BYTES = 16 << 20;
   static final int MAX_FAN_OUT = 2_000;
 
+  /** From this seed on, slices are so small that the few messages of a run need several. */
+  static final int FIRST_WITH_SLICES = 1_000_000;
+
   /** Of all copies of one message, which the checks compare one by one. */
   private static final int MAX_FAN_OUT_BYTES = 48 << 20;
 
@@ -86,6 +89,7 @@ record Features(
             pick(random, 2, 8, 8, Bounds.DEFAULT.letterSpan()),
             // not drawn, so that the seeds keep their other features
             seed % 4 == 3 ? 1 + (int) (seed / 4 % 8) : Bounds.DEFAULT.burstSteps(),
+            seed >= FIRST_WITH_SLICES ? 1 + (int) (seed / 3 % 3) : Bounds.DEFAULT.sliceSteps(),
             seed % 2 == 0 ? 1 + (int) (seed / 2 % 5) * 5 : Bounds.DEFAULT.idleMs(),
             Bounds.DEFAULT.unacked()),
         pick(random, 0, 3_000),

@@ -121,6 +121,10 @@ enum Mutation {
   RESTORE_KEEPS_NUMBERS("as a repetition", 438),
   /** A leader proposes operations that fit into no entry. */
   OVERSIZED_PROPOSED("bytes in flight", 395),
+  /** A leader requeues all messages of a lost node at once. */
+  LEADER_WITHOUT_SLICES("requeues in one entry", Features.FIRST_WITH_SLICES),
+  /** A node sends all that a client requeues at once. */
+  CLIENT_WITHOUT_SLICES("requeues in one operation", Features.FIRST_WITH_SLICES),
   /** Dead letters without a destination keep their numbers, and later ones cannot pass. */
   ORPHANS_NOT_PARKED("waits behind dead letters", 9),
 
@@ -257,7 +261,8 @@ enum Mutation {
           DELETION_NOT_NOTIFIED ->
           isSmall && run.requests();
       case PURGE_RESULT_LOST, REFUSAL_FORGOTTEN -> isSmall && run.requests() && run.faults();
-      case ACK_UNCHECKED, LEASE_IGNORED -> isSmall && run.faults() && run.noAckOneIn() > 1;
+      case LEADER_WITHOUT_SLICES, ACK_UNCHECKED, LEASE_IGNORED ->
+          isSmall && run.faults() && run.noAckOneIn() > 1;
       case SEGMENTS_NOT_FORCED, SNAPSHOT_BEFORE_SEGMENTS, EXPECTED_OFFSET_IGNORED, CLOCK_IN_APPLY ->
           isSmall && run.streams() && run.faults();
       default -> isSmall;

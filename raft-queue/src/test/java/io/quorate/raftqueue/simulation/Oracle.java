@@ -116,6 +116,7 @@ final class Oracle implements ApplyListener, QueueListener {
       throw new AssertionError(e);
     }
     sim.policies().onCommitted(batch);
+    checkSlices(batch);
     Batch empty = batch.toBuilder().clearRuns().build();
     state.apply(empty, this);
     int cancelledBefore = features.cancelled();
@@ -138,6 +139,24 @@ final class Oracle implements ApplyListener, QueueListener {
         }
       }
     }
+  }
+
+  /** A slice may begin while the log has less than two, so an entry has less than three. */
+  private void checkSlices(Batch batch) {
+    int slice = sim.features().bounds().sliceSteps();
+    int ownRequeues = 0;
+    for (Run run : batch.getRunsList()) {
+      for (Operation operation : run.getOperationsList()) {
+        int requeued = operation.getRequeue().getPositionsCount();
+        ownRequeues += run.hasSession() ? 0 : requeued;
+        sim.check(
+            !run.hasSession() || requeued <= slice,
+            "",
+            "a node has %d requeues in one operation",
+            requeued);
+      }
+    }
+    sim.check(ownRequeues < 3 * slice, "", "the leader has %d requeues in one entry", ownRequeues);
   }
 
   /** From level 4 on, a closed queue makes no letter, and keeps the message until its deletion. */

@@ -36,7 +36,12 @@ class RemovalCountTest {
     Bounds usual = Bounds.DEFAULT;
     shard.setBounds(
         new Bounds(
-            usual.operationBytes(), usual.letterSpan(), STEPS, usual.idleMs(), usual.unacked()));
+            usual.operationBytes(),
+            usual.letterSpan(),
+            STEPS,
+            usual.sliceSteps(),
+            usual.idleMs(),
+            usual.unacked()));
     shard.setTime(1);
     shard.frontend(1).connect();
     shard.settle();

@@ -210,6 +210,7 @@ final class ShardScript {
                   (int) number(words, "operation-bytes", Bounds.DEFAULT.operationBytes()),
                   (int) number(words, "letter-span", Bounds.DEFAULT.letterSpan()),
                   (int) number(words, "burst-steps", Bounds.DEFAULT.burstSteps()),
+                  Bounds.DEFAULT.sliceSteps(),
                   Bounds.DEFAULT.idleMs(),
                   number(words, "unacked", Bounds.DEFAULT.unacked())));
       case "list-queues" -> shard.listsQueues = true;

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs simulations. {@code -Dquorate.simulation.seeds=10000} sets their number, {@code
@@ -99,6 +100,15 @@ class ShardSimulationTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3, 4, 5})
+  void allChecksPassWithSmallSlices(int number) {
+    long seed = Features.FIRST_WITH_SLICES + number;
+    try (Simulation simulation = new Simulation(seed, Mutation.NONE, false)) {
+      simulation.run();
+    }
+  }
+
   /** Fails if anything follows the order of identity hashes, a real clock or another thread. */
   @Test
   void aSeedGivesOneTrace() {
@@ -120,7 +130,7 @@ class ShardSimulationTest {
   @Tag("shards")
   void detectsMutation(Mutation mutation) {
     PrimitiveIterator.OfLong seeds =
-        LongStream.rangeClosed(mutation.firstSeed(), 100_000)
+        LongStream.rangeClosed(mutation.firstSeed(), mutation.firstSeed() + 100_000)
             .filter(seed -> mutation.mayShowIn(Features.draw(seed)))
             .limit(500)
             .iterator();

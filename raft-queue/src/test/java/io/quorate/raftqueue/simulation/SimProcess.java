@@ -96,6 +96,9 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
     session = Session.newBuilder().setNode(node.id()).setIncarnation(run).build();
     this.client =
         new ShardClient(SimRaft.SHARD, session, ids, bytes -> inFlightBytes += bytes, null);
+    if (!sim.isMutated(Mutation.CLIENT_WITHOUT_SLICES)) {
+      client.limitSlices(sim.features().bounds().sliceSteps());
+    }
     this.directory = new LeaderDirectory(this::notifyLater);
     directory.addListener((group, leader) -> leaderChanged(leader));
   }
@@ -160,11 +163,14 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   @Override
   public Bounds bounds() {
     Bounds drawn = sim.features().bounds();
-    return sim.isMutated(Mutation.OVERSIZED_PROPOSED)
+    boolean isOversized = sim.isMutated(Mutation.OVERSIZED_PROPOSED);
+    boolean isUnsliced = sim.isMutated(Mutation.LEADER_WITHOUT_SLICES);
+    return isOversized || isUnsliced
         ? new Bounds(
-            Integer.MAX_VALUE,
+            isOversized ? Integer.MAX_VALUE : drawn.operationBytes(),
             drawn.letterSpan(),
             drawn.burstSteps(),
+            isUnsliced ? Bounds.DEFAULT.sliceSteps() : drawn.sliceSteps(),
             drawn.idleMs(),
             drawn.unacked())
         : drawn;

@@ -220,6 +220,10 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
     return true;
   }
 
+  boolean hasProposals() {
+    return !proposals.isEmpty();
+  }
+
   /** The proposals are lost with their leader. */
   void loseProposals() {
     proposals.clear();

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.leader;
 
+import io.quorate.log.v1.Operation;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.context.LeaderContext;
@@ -130,7 +131,8 @@ final class QueueUpkeep {
       if (stored != null) {
         definitions.auditRemoval(id, former, stored.disposal(), stored.length());
       }
-      context.append(Operations.deletion(id, definitions));
+      Operation.Builder deletion = Operations.deletion(id, definitions);
+      queues.slices.run(() -> context.append(deletion));
     }
     remove(id);
   }

@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class RequestHandler {
 
+  /** A request takes as long as so many messages. */
+  private static final int REQUEST_STEPS = 16;
+
   private final LeaderContext context;
   private final QueueDefinitions definitions;
   private final QueueLeaders queues;
@@ -43,27 +46,48 @@ final class RequestHandler {
 
   /**
    * Runs the requests of a frontend in order, up to the first that has to wait. Those for a queue
-   * that a move has halted, or whose deletion waits for its letters, keep their order, and let the
-   * others pass.
+   * that waits for something of its own, such as a move or its deletion, keep their order and let
+   * the others pass. A burst serves one slice of the requests, in which the queues that wait for
+   * the log count too.
    */
   void run(FrontendSession frontend) {
     if (frontend.requests.isEmpty()) {
       return;
     }
     Set<Long> passed = new HashSet<>();
+    int left = Math.max(1, queues.slices.size() / REQUEST_STEPS);
+    boolean isAnyServed = false;
     for (Iterator<Request> all = frontend.requests.iterator(); all.hasNext(); ) {
       Request request = all.next();
+      long queueId = request.getQueueId();
       if (request.getAfterSequence() > frontend.appliedSequence()) {
         return;
       }
-      if (!passed.contains(request.getQueueId()) && runOrRefuse(frontend, request)) {
+      if (left == 0) {
+        if (isAnyServed) {
+          queues.turns.scheduleNextBurst();
+        }
+        return;
+      }
+      if (!passed.contains(queueId) && runOrRefuse(frontend, request)) {
         all.remove();
-      } else if (letsOthersPass(request.getQueueId())) {
-        passed.add(request.getQueueId());
+        frontend.onServed(request);
+        isAnyServed = true;
+        left--;
+      } else if (awaitsLog(queueId)) {
+        left -= passed.add(queueId) ? 1 : 0;
+      } else if (letsOthersPass(queueId)) {
+        passed.add(queueId);
       } else if (!awaitsMemory(frontend, request)) {
         return;
       }
     }
+  }
+
+  /** A fleet of clients would else need an entry for each of its auto-delete queues. */
+  private boolean awaitsLog(long queueId) {
+    QueueLeader queue = queues.awake(queueId);
+    return queue != null && (queue.isIn(Phase.CLOSING) || queue.deletion().isRecordingConsumer());
   }
 
   /** Such a drain holds up no other request, or the waits of many consumers would add up. */
@@ -192,7 +216,7 @@ final class RequestHandler {
   private boolean letsOthersPass(long queueId) {
     QueueLeader queue = queues.awake(queueId);
     return queues.phase(queueId, queue, Act.CANCEL) == Phase.HALTED
-        || (queue != null && queue.deletion().isAwaitingDebt());
+        || (queue != null && (queue.isIn(Phase.RETURNING) || queue.deletion().isAwaitingDebt()));
   }
 
   private static void reply(FrontendSession frontend, long requestId, StatsReply stats) {

@@ -149,7 +149,7 @@ public final class ShardLeader implements ApplyListener {
     }
     // They run at the end of the burst. A delivery that one of them causes has to be sent before
     // its frontend can detach, or it would come back flagged without having been sent.
-    frontend.requests.addAll(work.getRequestsList());
+    work.getRequestsList().forEach(frontend::addRequest);
   }
 
   /** Decides the next operation of a frontend, and notes whether a twin holds it back. */
@@ -352,6 +352,7 @@ public final class ShardLeader implements ApplyListener {
   /** At the end of each burst: runs the requests that can run, and delivers. */
   public void deliver() {
     queues.turns.beginBurst();
+    queues.slices.endBurst();
     upkeep.run();
     moves.endBurst();
     queues.recordAttachedConsumers();

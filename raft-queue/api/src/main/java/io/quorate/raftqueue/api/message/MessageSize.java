@@ -10,6 +10,9 @@ public final class MessageSize {
   /** Maximum positions of one ack or requeue, so that it fits into a Raft entry. */
   public static final int MAX_POSITIONS = 10_000;
 
+  /** Work on more messages is done in slices of so many, each of which takes some milliseconds. */
+  public static final int SLICE_MESSAGES = 4_096;
+
   /** Maximum size of one operation in the log: the largest message, and a MiB for its queues. */
   public static final int MAX_OPERATION_BYTES = 17 << 20;
 

@@ -21,7 +21,6 @@ import io.quorate.raftqueue.queue.SessionState;
 import io.quorate.raftqueue.queue.leader.context.LeaderContext;
 import java.util.ArrayDeque;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -58,8 +57,11 @@ public final class FrontendSession {
   /** Requests that wait for the operations before them, in order. */
   public final ArrayDeque<Request> requests = new ArrayDeque<>();
 
-  /** The queues of the requests to consume that were waiting when the link broke. */
-  public final Set<Long> interruptedConsumes = new HashSet<>();
+  /**
+   * By queue, how many of the {@link #requests} are to consume. Those that were waiting when the
+   * link broke still count.
+   */
+  private final Map<Long, Integer> waitingConsumes = new HashMap<>();
 
   /**
    * Acks and requeues that the frontend is going to send again, by sequence, with the deliveries
@@ -139,6 +141,26 @@ public final class FrontendSession {
 
   public SessionConsumers consumers() {
     return consumers;
+  }
+
+  public void addRequest(Request request) {
+    requests.add(request);
+    if (request.hasConsume()) {
+      waitingConsumes.merge(request.getQueueId(), 1, Integer::sum);
+    }
+  }
+
+  /** One of the {@link #requests} has run, and is removed. */
+  public void onServed(Request request) {
+    if (request.hasConsume()) {
+      waitingConsumes.computeIfPresent(
+          request.getQueueId(), (id, count) -> count == 1 ? null : count - 1);
+    }
+  }
+
+  /** Whether a request to consume from a queue waits, or is going to be sent again. */
+  public boolean isConsumerWaiting(long queueId) {
+    return waitingConsumes.containsKey(queueId);
   }
 
   /** The last operation of this session that is applied. */

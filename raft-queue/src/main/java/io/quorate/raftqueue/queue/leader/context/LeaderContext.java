@@ -32,10 +32,17 @@ public interface LeaderContext {
    * @param letterSpan by how much a dead letter can overtake one that is not parked, so that the
    *     targets can remember which numbers they have taken
    * @param burstSteps queues and messages after which deliveries go on in the next burst
+   * @param sliceSteps steps of a slice of work whose size has no bound: see {@code Slices}
    * @param idleMs for how long a queue that nobody uses keeps its leader, at least
    * @param unacked see {@code UnackedLimit}; each message takes about 400 bytes
    */
-  record Bounds(int operationBytes, int letterSpan, int burstSteps, int idleMs, long unacked) {
+  record Bounds(
+      int operationBytes,
+      int letterSpan,
+      int burstSteps,
+      int sliceSteps,
+      int idleMs,
+      long unacked) {
     /** The steps of a burst that a queue counts: one that is not in the caches takes that long. */
     public static final int QUEUE_STEPS = 4;
 
@@ -44,6 +51,7 @@ public interface LeaderContext {
             MessageSize.MAX_OPERATION_BYTES,
             2 * Producers.MAX_RANGES,
             4_096,
+            MessageSize.SLICE_MESSAGES,
             15_000,
             Runtime.getRuntime().maxMemory() / 2_048);
 
@@ -79,6 +87,9 @@ public interface LeaderContext {
   default void append(Operation.Builder operation) {
     append(null, operation.build());
   }
+
+  /** The {@link Operations#steps} of what this leader itself has appended, and not applied yet. */
+  long ownStepsInLog();
 
   /** A client waits for acks that were appended: they are proposed without further delay. */
   void requestFlush();

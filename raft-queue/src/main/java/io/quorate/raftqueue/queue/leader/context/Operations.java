@@ -11,7 +11,23 @@ import java.util.List;
 /** Reads and narrows the operations that frontends send. */
 public final class Operations {
 
+  /** The end of a queue takes as long as so many messages, with its change of the catalog. */
+  private static final int QUEUE_END_STEPS = 32;
+
   private Operations() {}
+
+  /** The work of an operation that a leader may have to make for very many messages or queues. */
+  public static int steps(Operation operation) {
+    return switch (operation.getKindCase()) {
+      case DROP ->
+          operation.getDrop().getWithoutAck() ? 0 : operation.getDrop().getPositionsCount();
+      case REQUEUE -> operation.getRequeue().getPositionsCount();
+      case SHORTEN_DELAYS -> operation.getShortenDelays().getPositionsCount();
+      case MARK_REPLACED -> operation.getMarkReplaced().getPositionsCount();
+      case CLOSE_QUEUE, DELETE_QUEUE -> QUEUE_END_STEPS;
+      default -> 0;
+    };
+  }
 
   /** The operations in a transaction or a hold; any other operation is its only part. */
   public static List<Operation> parts(Operation operation) {

@@ -5,6 +5,7 @@ import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.RetryPauses;
 import io.quorate.raftqueue.queue.leader.messages.Attempts;
 import io.quorate.raftqueue.queue.leader.turns.QueueContext;
+import io.quorate.raftqueue.queue.leader.turns.Slices;
 import io.quorate.raftqueue.queue.leader.turns.Turn;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
@@ -21,6 +22,7 @@ public final class RetryDelays {
   private static final int MAX_CHUNKS = 64;
 
   private final QueueContext queue;
+  private final Runnable touch;
 
   /** The chunks that may have a message which waits for too long, by their first positions. */
   private final TreeSet<Long> unchecked = new TreeSet<>();
@@ -30,6 +32,7 @@ public final class RetryDelays {
 
   public RetryDelays(QueueContext queue) {
     this.queue = queue;
+    this.touch = queue::touch;
   }
 
   /** The settings may have changed since the requeue was decided. */
@@ -40,18 +43,20 @@ public final class RetryDelays {
     noticeSettings(messages);
   }
 
-  public void shorten(QueueMessages messages, Turn turn) {
+  public void shorten(QueueMessages messages, Turn turn, Slices slices) {
     noticeSettings(messages);
     if (unchecked.isEmpty() || !turn.requireLease()) {
       return;
     }
-    for (int left = MAX_CHUNKS; left > 0 && !unchecked.isEmpty(); left--) {
+    for (int left = MAX_CHUNKS; left > 0 && !unchecked.isEmpty() && slices.hasRoom(); left--) {
       long chunk = unchecked.first();
       unchecked.remove(chunk);
       shorten(messages, chunk, turn.settings());
     }
-    if (!unchecked.isEmpty()) {
-      queue.schedule(queue::touch, 1);
+    if (!unchecked.isEmpty() && slices.hasRoom()) {
+      queue.schedule(touch, 1);
+    } else if (!unchecked.isEmpty()) {
+      slices.await(touch);
     }
   }
 

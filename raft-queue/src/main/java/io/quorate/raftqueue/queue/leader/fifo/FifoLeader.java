@@ -14,6 +14,7 @@ import io.quorate.log.v1.Placement;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.Removal;
 import io.quorate.raftqueue.queue.leader.consumers.Consumer;
@@ -37,6 +38,7 @@ import io.quorate.raftqueue.queue.leader.turns.CostMeter;
 import io.quorate.raftqueue.queue.leader.turns.Phase;
 import io.quorate.raftqueue.queue.leader.turns.QueueContext;
 import io.quorate.raftqueue.queue.leader.turns.ScheduledQueue;
+import io.quorate.raftqueue.queue.leader.turns.Slices;
 import io.quorate.raftqueue.queue.leader.turns.Turn;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
@@ -56,6 +58,12 @@ public final class FifoLeader extends ScheduledQueue
   private static final Dispatch SINGLE = new Dispatch.SingleActive();
   private static final Dispatch SINGLE_BY_GROUP = new Dispatch.SingleActiveByGroup();
   private static final Dispatch BY_GROUP = new Dispatch.ByGroup();
+
+  /** How many delays end in one turn, also if a request waits for all of them. */
+  private static final int MAX_RELEASED = 4 * MessageSize.SLICE_MESSAGES;
+
+  /** So many drops are no slice: a queue need not wait with them for the work of other queues. */
+  private static final int FEW_DROPS = 32;
 
   /** What the classic and quorum queues of one leader share. */
   public record Shared(Peeks peeks, StuckQueues stuck, DeadLetters.Budget letterBudget) {}
@@ -140,6 +148,7 @@ public final class FifoLeader extends ScheduledQueue
       case PURGING -> removals.isPurging();
       case WITHDRAWING -> states.unacked().anyWithdrawing();
       case AWAITING_WITHDRAWAL -> withdrawals.awaitsRetry();
+      case RETURNING -> releases.isReturning();
       case CLOSING -> deletion.isClosing();
       default -> false;
     };
@@ -208,6 +217,17 @@ public final class FifoLeader extends ScheduledQueue
   @Override
   public boolean mayBeUnacked(long position) {
     return watermark.mayBeUnacked(position);
+  }
+
+  @Override
+  public int maxLeaving() {
+    Slices slices = leaders.slices;
+    return slices.hasRoom() ? 2 * slices.size() : Math.min(FEW_DROPS, slices.size());
+  }
+
+  /** How many messages a rule may drop in one operation now. */
+  int maxDropped() {
+    return Math.min(maxLeaving(), leaders.slices.size());
   }
 
   @Override
@@ -385,11 +405,13 @@ public final class FifoLeader extends ScheduledQueue
   @Override
   public boolean deliverPending() {
     leaders.turns.deliverAllOf(this);
+    boolean waitsForRelease = touched && states.isReleasing() && context.mayDeliver();
     boolean waitsForLease = touched && context.isWaking() && anyCanReceive();
     // A request must not see messages that are gone after one round trip.
     boolean waitsForCatalog = awaitsCatalog() && !leaders.catalog.isOverdue();
     return !waitsForCatalog
         && !waitsForLease
+        && !waitsForRelease
         && !deliverer.waitsForWatermark()
         && !deliverer.delaysRequests();
   }
@@ -414,7 +436,7 @@ public final class FifoLeader extends ScheduledQueue
     }
     consumers.followDrains(leaders.anyNodeDrained);
     Turn turn = beginTurn();
-    int released = rules.releaseDelayed(state, maxSteps, turn);
+    int released = rules.releaseDelayed(state, Math.min(maxSteps, MAX_RELEASED), turn);
     progress += released;
     if (states.isReleasing()) { // messages that are due together are delivered in their order
       touch();
@@ -508,6 +530,9 @@ public final class FifoLeader extends ScheduledQueue
 
   /** Takes a message from its consumer, if one has it: it was acked or rejected. */
   private @Nullable Unacked onRemoved(long position) {
+    if (isIn(Phase.RETURNING)) {
+      touch(); // it may be the last message that deliveries wait for
+    }
     Unacked message = states.onRemoved(position);
     if (message != null) {
       message.consumer().idleSinceNanos = context.burstNanos();

@@ -5,7 +5,6 @@ import io.quorate.log.v1.Operation;
 import io.quorate.message.v1.Feedback;
 import io.quorate.raftqueue.api.catalog.QueueRole.Rule;
 import io.quorate.raftqueue.api.message.Feedbacks;
-import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.queue.Holds;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.consumers.FrontendSession;
@@ -19,7 +18,6 @@ import io.quorate.raftqueue.queue.leader.turns.Turn;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -29,6 +27,9 @@ final class FifoReleases implements QueueLeader.Releases {
   private static final Feedback TIMED_OUT = Feedback.newBuilder().setIsInterrupted(true).build();
 
   private final FifoLeader queue;
+
+  /** Whether a requeue of the leader has had to wait for a slice, and may not be applied yet. */
+  private boolean isSliced;
 
   FifoReleases(FifoLeader queue) {
     this.queue = queue;
@@ -177,19 +178,55 @@ final class FifoReleases implements QueueLeader.Releases {
   }
 
   private void requeue(List<Long> positions, Feedback ofClient) {
-    positions.removeIf(position -> !queue.states.unacked().beginRequeue(position));
-    Map<Boolean, List<Long>> byBridge =
-        positions.stream().collect(Collectors.partitioningBy(this::isWithBridge));
-    byBridge.forEach(
-        (isBridge, some) -> proposeRequeue(some, isBridge ? Feedbacks.UNSENT : ofClient));
+    positions.removeIf(position -> !queue.states.unacked().planRequeue(position));
+    if (!positions.isEmpty()) {
+      queue.leaders.slices.run(new PlannedRequeue(positions, ofClient));
+      if (queue.states.unacked().anyPlanned()) {
+        isSliced = true;
+      }
+    }
   }
 
-  private void proposeRequeue(List<Long> positions, Feedback feedback) {
-    for (int from = 0; from < positions.size(); from += MessageSize.MAX_POSITIONS) {
-      int to = Math.min(positions.size(), from + MessageSize.MAX_POSITIONS);
-      List<Long> some = positions.subList(from, to);
+  /** See {@code Phase.RETURNING}. */
+  boolean isReturning() {
+    isSliced = isSliced && queue.states.unacked().anyReturning();
+    return isSliced;
+  }
+
+  /** Messages that the leader has taken from their consumers, and requeues in slices. */
+  private final class PlannedRequeue implements Runnable {
+    private final List<Long> positions;
+    private final Feedback ofClient;
+    private int next;
+
+    PlannedRequeue(List<Long> positions, Feedback ofClient) {
+      this.positions = positions;
+      this.ofClient = ofClient;
+    }
+
+    @Override
+    public void run() {
+      if (queue.isDeleted()) {
+        return;
+      }
+      int from = next;
+      next = Math.min(positions.size(), from + queue.leaders.slices.size());
+      positions.subList(from, next).stream()
+          .filter(queue.states.unacked()::takePlanned)
+          .collect(Collectors.partitioningBy(FifoReleases.this::isWithBridge))
+          .forEach((isBridge, some) -> propose(some, isBridge ? Feedbacks.UNSENT : ofClient));
+      if (next < positions.size()) {
+        queue.progress++;
+        queue.leaders.slices.await(this);
+      }
+    }
+  }
+
+  private void propose(List<Long> positions, Feedback feedback) {
+    if (!positions.isEmpty()) {
       DeliveredMessages.Builder messages = DeliveredMessages.newBuilder().setQueueId(queue.id());
-      queue.context.append(Operation.newBuilder().setRequeue(requeueOf(messages, some, feedback)));
+      queue.context.append(
+          Operation.newBuilder().setRequeue(requeueOf(messages, positions, feedback)));
     }
   }
 

@@ -13,6 +13,7 @@ import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.consumers.Consumer;
 import io.quorate.raftqueue.queue.leader.consumers.FrontendSession;
 import io.quorate.raftqueue.queue.leader.consumers.PendingGet;
+import io.quorate.raftqueue.queue.leader.turns.Phase;
 import java.util.List;
 
 /** Answers the requests that are about one classic or quorum queue. */
@@ -36,8 +37,8 @@ public final class FifoRequests {
       }
       case CANCEL -> cancel(queue, frontend, id, request.getCancel());
       case DRAIN -> {
-        if (queue.deliverer.isLoading()) {
-          return false; // paged out, and ready all the same
+        if (queue.deliverer.isLoading() || queue.isIn(Phase.RETURNING)) {
+          return false; // paged out or held back, and ready all the same
         }
         if (queue.touched && queue.anyCanReceive() && !queue.context.mayDeliver()) {
           return false;

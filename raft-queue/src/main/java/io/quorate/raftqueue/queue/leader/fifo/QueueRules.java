@@ -238,7 +238,7 @@ public final class QueueRules {
   /** Makes up to about so many messages ready whose delay has passed, and returns their number. */
   int releaseDelayed(QueueState state, int max, Turn turn) {
     delays.continueCancellations(state);
-    retries.shorten(state.messages(), turn);
+    retries.shorten(state.messages(), turn, queue.leaders.slices);
     if (queue.states.nextReleaseMs() == Long.MAX_VALUE && !queue.states.isReleasing()) {
       return 0;
     }
@@ -366,10 +366,15 @@ public final class QueueRules {
     if (keepsAll) {
       return;
     }
-    drop(messages, expiry.takeExpired(messages, settings, held), Reason.EXPIRED, turn);
+    drop(
+        messages,
+        expiry.takeExpired(messages, settings, held, queue.maxDropped()),
+        Reason.EXPIRED,
+        turn);
+    int max = queue.maxDropped();
     List<Long> excess = new ArrayList<>();
     long oldest;
-    while (excess.size() < MessageSize.MAX_POSITIONS // the rest when these are gone
+    while (excess.size() < max // the rest when these are gone
         && length.isExceeded(settings, held)
         && (oldest = queue.states.oldestReady(messages)) >= 0) {
       queue.states.drop(messages, oldest);

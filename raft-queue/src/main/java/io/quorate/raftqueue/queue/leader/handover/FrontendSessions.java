@@ -2,7 +2,6 @@ package io.quorate.raftqueue.queue.leader.handover;
 
 import io.quorate.link.v1.Attach;
 import io.quorate.link.v1.ConsumerState;
-import io.quorate.link.v1.Request;
 import io.quorate.link.v1.Work;
 import io.quorate.log.v1.OpenSession;
 import io.quorate.log.v1.Operation;
@@ -83,9 +82,7 @@ public final class FrontendSessions {
   /** Whether a request to consume from a queue waits, or is going to be sent again. */
   public boolean isConsumerWaiting(long queueId) {
     for (FrontendSession session : sessions.values()) {
-      if (session.interruptedConsumes.contains(queueId)
-          || session.requests.stream()
-              .anyMatch(one -> one.hasConsume() && one.getQueueId() == queueId)) {
+      if (session.isConsumerWaiting(queueId)) {
         return true;
       }
     }
@@ -239,9 +236,6 @@ public final class FrontendSessions {
   private void disconnect(FrontendSession session) {
     session.connected = false;
     session.room.close();
-    session.requests.stream()
-        .filter(Request::hasConsume)
-        .forEach(request -> session.interruptedConsumes.add(request.getQueueId()));
     session.requests.clear(); // sent again after it has attached
     removeGets(session);
     context.schedule(() -> endIfDisconnected(session), context.options().reconnectGraceMs());

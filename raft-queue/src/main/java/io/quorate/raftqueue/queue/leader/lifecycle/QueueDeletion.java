@@ -47,7 +47,7 @@ public final class QueueDeletion {
     ABANDONED
   }
 
-  /** A record, so that a deletion waits for the catalog once. */
+  /** A record, so that a deletion waits once for the catalog or for its slice. */
   private record Review(QueueDeletion deletion) implements Runnable {
     @Override
     public void run() {
@@ -108,6 +108,11 @@ public final class QueueDeletion {
     return due.isEmpty()
         && (queue.state() != null || !creationProposed)
         && (proposed == Proposed.NONE || (proposed == Proposed.HAD_NONE && !hadConsumer()));
+  }
+
+  /** Whether the log has its first consumer, and has not applied that. */
+  public boolean isRecordingConsumer() {
+    return proposed == Proposed.HAD_CONSUMER && !hadConsumer() && queue.admits(Act.MAINTAIN);
   }
 
   /** Whether a request waits for letters to leave, which can take seconds. */
@@ -302,6 +307,8 @@ public final class QueueDeletion {
     Turn turn = queue.beginTurn();
     if (phase != Phase.OPEN) {
       reviewLater();
+    } else if (!leaders.slices.hasRoom()) {
+      leaders.slices.await(new Review(this));
     } else if (!turn.hasLease()) { // only a current catalog tells what is due, and what is owed
       leaders.catalog.await(new Review(this));
     } else if (occasion == Occasion.EXPIRED

@@ -5,7 +5,6 @@ import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Placement;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
-import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.messages.Attempts;
 import io.quorate.raftqueue.queue.leader.messages.DueMessages;
@@ -194,16 +193,14 @@ public final class Expiry {
    *
    * @param held so many of the oldest stay: {@code Deliverer.heldBack}
    */
-  public List<Long> takeExpired(QueueMessages messages, QueueSettings settings, long held) {
-    int max = (int) Math.min(Integer.MAX_VALUE, MessageSize.MAX_POSITIONS + held);
-    List<Long> due = takeDue(messages, settings, max);
-    if (held == 0) {
-      return due;
-    }
-    List<Long> byAge = due.stream().sorted().toList();
-    int kept = (int) Math.min(held, byAge.size());
-    byAge.subList(0, kept).forEach(position -> watch(messages, position));
-    return byAge.subList(kept, byAge.size());
+  public List<Long> takeExpired(
+      QueueMessages messages, QueueSettings settings, long held, int max) {
+    List<Long> due = takeDue(messages, settings, (int) Math.min(Integer.MAX_VALUE, max + held));
+    int from = (int) Math.min(held, due.size());
+    int to = Math.min(from + max, due.size());
+    due.subList(0, from).forEach(position -> watch(messages, position));
+    due.subList(to, due.size()).forEach(position -> watch(messages, position));
+    return due.subList(from, to);
   }
 
   /** When a message expires if it goes on waiting; {@code Long.MAX_VALUE} if it does not. */

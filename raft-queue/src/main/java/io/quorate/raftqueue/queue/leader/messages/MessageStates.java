@@ -1,6 +1,5 @@
 package io.quorate.raftqueue.queue.leader.messages;
 
-import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.queue.leader.consumers.Consumer;
 import io.quorate.raftqueue.queue.leader.consumers.Unacked;
 import io.quorate.raftqueue.queue.storage.Column;
@@ -60,6 +59,9 @@ public final class MessageStates implements MessageView {
 
     /** Whether a consumer that is not handed over yet may have a message. */
     boolean mayBeUnacked(long position);
+
+    /** How many drops may be in the log and not applied. */
+    int maxLeaving();
   }
 
   private final Source source;
@@ -152,7 +154,7 @@ public final class MessageStates implements MessageView {
    * then, and a whole backlog can be due at once.
    */
   public boolean hasTooManyLeaving() {
-    return unacked.notReady() - unacked.count() >= 2 * MessageSize.MAX_POSITIONS;
+    return unacked.notReady() - unacked.count() >= source.maxLeaving();
   }
 
   /** A rule of the queue removes a message. */
@@ -291,8 +293,10 @@ public final class MessageStates implements MessageView {
   }
 
   public void onPurged(QueueMessages messages) {
-    unacked.allPositions().toList().stream()
+    unacked
+        .allPositions()
         .filter(position -> !messages.has(position))
+        .toList()
         .forEach(unacked::remove);
     if (doGroupsKnowRetries) {
       groups().forgetRetries();

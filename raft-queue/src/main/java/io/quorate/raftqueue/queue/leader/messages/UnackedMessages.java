@@ -7,6 +7,7 @@ import io.quorate.raftqueue.queue.leader.consumers.Unacked;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -43,6 +44,10 @@ public final class UnackedMessages {
   private enum Mark {
     /** A requeue or a transaction takes it from its consumer, so nothing else may. */
     RELEASING,
+    /** The leader itself requeues it. */
+    RETURNING,
+    /** That requeue waits for its slice, so the log does not have it yet. */
+    PLANNED,
     /** It was to be requeued once more meanwhile. */
     RELEASED_AGAIN,
     /** See {@link UnackedMessages#isGivenBack}. */
@@ -175,7 +180,13 @@ public final class UnackedMessages {
 
   /** The queue is deleted. */
   void clear() {
-    positionsIn(State.DELIVERED).toList().forEach(position -> change(position, null));
+    for (Iterator<InFlight> all = messages.values().iterator(); all.hasNext(); ) {
+      InFlight message = all.next();
+      if (message.state == State.DELIVERED) {
+        all.remove();
+        account(message, -1);
+      }
+    }
   }
 
   // ---- marks
@@ -197,10 +208,35 @@ public final class UnackedMessages {
 
   /** True the first time, until the message is removed: so it is not requeued twice. */
   public boolean beginRequeue(long position) {
-    InFlight message = messages.get(position);
+    return beginRequeue(messages.get(position));
+  }
+
+  private boolean beginRequeue(@Nullable InFlight message) {
     boolean begins = mark(message, Mark.RELEASING, true);
     mark(message, Mark.RELEASED_AGAIN, !begins);
     return begins;
+  }
+
+  /** As {@link #beginRequeue(long)}, for a requeue that the leader itself is going to propose. */
+  public boolean planRequeue(long position) {
+    InFlight message = messages.get(position);
+    return beginRequeue(message)
+        && mark(message, Mark.RETURNING, true)
+        && mark(message, Mark.PLANNED, true);
+  }
+
+  /** Whether a planned requeue is still to be proposed. It is true once. */
+  public boolean takePlanned(long position) {
+    return mark(messages.get(position), Mark.PLANNED, false);
+  }
+
+  public boolean anyPlanned() {
+    return marked[Mark.PLANNED.ordinal()] > 0;
+  }
+
+  /** Whether a requeue of the leader is planned or in the log. */
+  public boolean anyReturning() {
+    return marked[Mark.RETURNING.ordinal()] > 0;
   }
 
   /**
@@ -328,13 +364,12 @@ public final class UnackedMessages {
     return messages.keySet().stream();
   }
 
-  private Stream<Long> positionsIn(State state) {
-    return allPositions().filter(position -> isIn(state, position));
-  }
-
   /** The positions of the messages that a consumer has, or a transaction of another shard. */
   public Stream<Long> positions() {
-    return Stream.concat(positionsIn(State.DELIVERED), positionsIn(State.HELD));
+    return messages.entrySet().stream()
+        .filter(
+            one -> one.getValue().state == State.DELIVERED || one.getValue().state == State.HELD)
+        .map(Map.Entry::getKey);
   }
 
   // ---- deliveries

@@ -6,6 +6,7 @@ import static io.quorate.raftqueue.queue.leader.turns.Phase.CLOSING;
 import static io.quorate.raftqueue.queue.leader.turns.Phase.HALTED;
 import static io.quorate.raftqueue.queue.leader.turns.Phase.PURGING;
 import static io.quorate.raftqueue.queue.leader.turns.Phase.REMNANT;
+import static io.quorate.raftqueue.queue.leader.turns.Phase.RETURNING;
 import static io.quorate.raftqueue.queue.leader.turns.Phase.SET_ASIDE;
 import static io.quorate.raftqueue.queue.leader.turns.Phase.WITHDRAWING;
 
@@ -24,7 +25,7 @@ public enum Act {
   RESERVE(Set.of(), Set.of(CLOSED, CLOSING)),
   /** The queue has a turn, in which it delivers and drops messages. */
   DELIVER(
-      Set.of(HALTED, PURGING, WITHDRAWING, AWAITING_WITHDRAWAL, SET_ASIDE, CLOSING),
+      Set.of(HALTED, PURGING, WITHDRAWING, AWAITING_WITHDRAWAL, RETURNING, SET_ASIDE, CLOSING),
       Set.of(REMNANT)),
   /** A new message is compared with its twin, which is a stored message with the same key. */
   COMPARE(Set.of(PURGING, WITHDRAWING), Set.of()),
@@ -56,9 +57,9 @@ public enum Act {
   /** The broker proposes to close the queue. */
   CLOSE(Set.of(CLOSING), Set.of(CLOSED)),
   /** A move seals the queue in this shard. */
-  SEAL(Set.of(CLOSED, SET_ASIDE), Set.of()),
+  SEAL(Set.of(CLOSED, RETURNING, SET_ASIDE), Set.of()),
   /** An idle queue gives up its leader's memory. */
-  REST(Set.of(PURGING, WITHDRAWING, AWAITING_WITHDRAWAL, CLOSING), Set.of());
+  REST(Set.of(PURGING, WITHDRAWING, AWAITING_WITHDRAWAL, RETURNING, CLOSING), Set.of());
 
   @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable
   private final Set<Phase> delaying;

@@ -20,6 +20,12 @@ public enum Phase {
   WITHDRAWING,
   /** A withdrawal was refused, and the messages wait for the operator's second attempt. */
   AWAITING_WITHDRAWAL,
+  /**
+   * The leader requeues many messages, and some wait for their slice. Later messages must not
+   * overtake them.
+   */
+  RETURNING,
+
   /** It only keeps its messages: see {@link io.quorate.raftqueue.queue.Quarantines}. */
   SET_ASIDE,
   /**

@@ -81,7 +81,8 @@ public abstract class ScheduledQueue implements QueueListener {
       }
       case SET_ASIDE -> context.state().quarantines().has(id);
       case REMNANT -> role() == QueueRole.REMNANT;
-      case PURGING, WITHDRAWING, AWAITING_WITHDRAWAL, CLOSING -> awaitsOwnOperation(phase);
+      case PURGING, WITHDRAWING, AWAITING_WITHDRAWAL, RETURNING, CLOSING ->
+          awaitsOwnOperation(phase);
       case OPEN -> true;
     };
   }

@@ -13,6 +13,7 @@ public abstract class Scheduler {
   public final MovingQueues moving = new MovingQueues();
   public final CostMeter costs;
   public final DeliveryTurns turns;
+  public final Slices slices;
   private final LeaderContext context;
 
   public Scheduler(LeaderContext context) {
@@ -20,6 +21,7 @@ public abstract class Scheduler {
     this.catalog = new CatalogWaits(context);
     this.costs = new CostMeter(context);
     this.turns = new DeliveryTurns(context, this);
+    this.slices = new Slices(context, turns);
   }
 
   /** Whether this object still leads its queue. */

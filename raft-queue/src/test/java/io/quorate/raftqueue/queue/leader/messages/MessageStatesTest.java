@@ -40,6 +40,11 @@ class MessageStatesTest implements MessageStates.Source {
   }
 
   @Override
+  public int maxLeaving() {
+    return Integer.MAX_VALUE;
+  }
+
+  @Override
   public long letterBytes() {
     return 0;
   }

@@ -16,23 +16,23 @@ class ActTest {
    */
   @ParameterizedTest
   @CsvSource({
-    "PUBLISH,   .....rr..",
-    "RESERVE,   .r.....r.",
-    "DELIVER,   d.ddddrd.",
-    "COMPARE,   ..dd.....",
-    "WITHDRAW,  r.r..r...",
-    "CONSUME,   drdd.rrd.",
-    "USE,       drdd.rr..",
-    "PURGE,     drdd.r...",
-    "REDEFINE,  drdd..rd.",
-    "INSPECT,   drdd.....",
-    "CANCEL,    d.dd.....",
-    "HAND_OVER, .....r...",
-    "MAINTAIN,  .....r...",
-    "EXPIRE,    .....rr..",
-    "CLOSE,     .r.....d.",
-    "SEAL,      .d...d...",
-    "REST,      ..ddd..d."
+    "PUBLISH,   ......rr..",
+    "RESERVE,   .r......r.",
+    "DELIVER,   d.dddddrd.",
+    "COMPARE,   ..dd......",
+    "WITHDRAW,  r.r...r...",
+    "CONSUME,   drdd..rrd.",
+    "USE,       drdd..rr..",
+    "PURGE,     drdd..r...",
+    "REDEFINE,  drdd...rd.",
+    "INSPECT,   drdd......",
+    "CANCEL,    d.dd......",
+    "HAND_OVER, ......r...",
+    "MAINTAIN,  ......r...",
+    "EXPIRE,    ......rr..",
+    "CLOSE,     .r......d.",
+    "SEAL,      .d...dd...",
+    "REST,      ..dddd..d."
   })
   void eachPhaseAdmitsDelaysOrRefusesEachAct(Act act, String expected) {
     List<Phase> obstacles = List.of(act.obstacles());

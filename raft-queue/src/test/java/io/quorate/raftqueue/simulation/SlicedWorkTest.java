@@ -1,0 +1,290 @@
+package io.quorate.raftqueue.simulation;
+
+import static io.quorate.raftqueue.simulation.CrowdedShard.queue;
+import static java.util.function.UnaryOperator.identity;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.log.v1.Enqueue;
+import io.quorate.log.v1.Operation;
+import io.quorate.message.v1.Delivery;
+import io.quorate.raftqueue.api.message.DeleteCondition;
+import io.quorate.raftqueue.api.message.Outcome;
+import io.quorate.raftqueue.api.stats.QueueStats;
+import io.quorate.raftqueue.queue.leader.context.Operations;
+import io.quorate.raftqueue.simulation.CrowdedShard.Holder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Work on many messages or queues enters the log in slices, and other clients pass it. */
+class SlicedWorkTest {
+
+  private static final int SLICE = 64;
+  private static final int MESSAGES = 100 * SLICE;
+  private static final long NEIGHBOUR = 1_000;
+
+  /** What the two windows of a node admit, each of which can be exceeded by a slice. */
+  private static final int MAX_STEPS_IN_ROUND = 6 * SLICE;
+
+  private CrowdedShard crowd = newShard(false);
+
+  private static CrowdedShard newShard(boolean isAutoDelete) {
+    CrowdedShard made = new CrowdedShard(isAutoDelete, 0, SLICE, Long.MAX_VALUE);
+    made.shard.defineQueues(1, NEIGHBOUR);
+    return made;
+  }
+
+  /** Each of so many queues gets a consumer at node 2, and together they hold all messages. */
+  private List<Holder> hold(int queues) {
+    List<Holder> holders = new ArrayList<>();
+    for (long id = 1; id <= queues; id++) {
+      crowd.publish(id, MESSAGES / queues, identity());
+      holders.add(crowd.new Holder(2, id, MESSAGES / queues));
+    }
+    crowd.settle();
+    assertThat(holders).allMatch(holder -> holder.received.size() == MESSAGES / queues);
+    return holders;
+  }
+
+  private static int steps(Operation operation) {
+    return Operations.steps(operation) + operation.getAck().getPositionsCount();
+  }
+
+  /**
+   * Runs to the end while a neighbour publishes at a node, and returns the steps that were done.
+   */
+  private int finishBesideNeighbour(int node, int maxStepsInRound) {
+    List<Operation> log = crowd.shard.committed();
+    int all = 0;
+    for (int quietRounds = 0; quietRounds < 5; ) {
+      List<Outcome> confirms = new ArrayList<>();
+      crowd.client(node).publish(CrowdedShard.message(NEIGHBOUR), 1, confirms::add);
+      for (int round = 0; confirms.isEmpty(); round++) {
+        assertThat(round).as("rounds that the neighbour waits").isLessThan(3);
+        int before = log.size();
+        crowd.runRound();
+        int steps = log.subList(before, log.size()).stream().mapToInt(SlicedWorkTest::steps).sum();
+        assertThat(steps).as("steps in a round").isLessThanOrEqualTo(maxStepsInRound);
+        all += steps;
+        quietRounds = steps == 0 ? quietRounds + 1 : 0;
+      }
+    }
+    return all;
+  }
+
+  private void requeueAll(Holder holder, List<Outcome> answers) {
+    crowd
+        .client(2)
+        .requeue(
+            holder.handle().queue(), holder.handle().id(), holder.takePositions(), answers::add);
+  }
+
+  private static void assertAllReturnedInOrder(Holder next, int deliveryCount) {
+    assertThat(next.received).allMatch(Delivery::getRedelivered);
+    assertThat(next.received).allMatch(one -> one.getDeliveryCount() == deliveryCount);
+    assertThat(next.takePositions()).isEqualTo(LongStream.rangeClosed(1, MESSAGES).toArray());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, ack", "1, reject", "1, requeue", "200, ack", "200, requeue"})
+  void aClientReleasesAllItsMessages(int queues, String kind) {
+    List<Outcome> answers = new ArrayList<>();
+    for (Holder holder : hold(queues)) {
+      long id = holder.handle().id();
+      switch (kind) {
+        case "ack" ->
+            crowd
+                .client(2)
+                .ack(holder.handle().queue(), id, holder.takePositions(), false, answers::add);
+        case "reject" ->
+            crowd
+                .client(2)
+                .reject(holder.handle().queue(), id, holder.takePositions(), answers::add);
+        default -> requeueAll(holder, answers);
+      }
+    }
+
+    assertThat(finishBesideNeighbour(2, MAX_STEPS_IN_ROUND)).isEqualTo(MESSAGES);
+    assertThat(answers).hasSize(queues).containsOnly(Outcome.ACCEPTED);
+  }
+
+  @Test
+  void requestsAboutTheQueueFollowAllSlices() {
+    Holder holder = hold(1).get(0);
+    crowd.publish(1, 1, identity());
+    crowd.settle();
+
+    requeueAll(holder, new ArrayList<>());
+    CompletableFuture<QueueStats> stats = crowd.client(2).requests().stats(queue(1));
+    Holder next = crowd.new Holder(2, 1, MESSAGES);
+    crowd.settle();
+
+    assertThat(stats.join().ready()).isEqualTo(MESSAGES + 1);
+    assertAllReturnedInOrder(next, 1);
+  }
+
+  @Test
+  void aRequestBehindSlicesTimesOut() {
+    requeueAll(hold(1).get(0), new ArrayList<>());
+    CompletableFuture<QueueStats> stats = crowd.client(2).requests().stats(queue(1));
+
+    crowd.client(2).tick(1);
+    assertThat(stats).isNotDone();
+    crowd.client(2).tick(1);
+    assertThat(stats).isCompletedExceptionally();
+  }
+
+  @Test
+  void aMessageWithAKeyFollowsAllSlices() {
+    requeueAll(hold(1).get(0), new ArrayList<>());
+    Enqueue.Builder keyed = CrowdedShard.message(1);
+    keyed.getKeysBuilder().setDelayKey(1);
+    crowd.client(2).publish(keyed, 1, outcome -> {});
+    crowd.settle();
+
+    List<Operation> log = crowd.shard.committed();
+    assertThat(log.get(log.size() - 1).hasEnqueue()).isTrue();
+  }
+
+  @Test
+  void slicesThatWaitEndWithTheirNode() {
+    List<Outcome> answers = new ArrayList<>();
+    requeueAll(hold(1).get(0), answers);
+
+    crowd.client(2).close();
+
+    assertThat(answers).containsExactly(Outcome.UNKNOWN);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 7, 20})
+  void aFailoverBetweenSlicesCountsEachRequeueOnce(int rounds) {
+    List<Outcome> answers = new ArrayList<>();
+    requeueAll(hold(1).get(0), answers);
+    for (int round = 0; round < rounds; round++) {
+      crowd.runRound();
+    }
+
+    crowd.shard.run();
+    crowd.shard.loseProposals();
+    crowd.shard.loseLeadership();
+    crowd.shard.becomeLeader(2);
+    crowd.shard.commit();
+    crowd.shard.frontend(1).connect();
+    crowd.shard.frontend(2).connect();
+    Holder next = crowd.new Holder(2, 1, MESSAGES);
+    crowd.settle();
+
+    assertThat(answers).containsExactly(Outcome.ACCEPTED);
+    assertAllReturnedInOrder(next, 1);
+  }
+
+  private void loseNode2() {
+    crowd.shard.frontend(2).disconnect();
+    crowd.shard.run();
+    crowd.shard.endTimeout(SteppedShard.RECONNECT_GRACE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 200})
+  void theMessagesOfALostNodeReturn(int queues) {
+    hold(queues);
+
+    loseNode2();
+
+    assertThat(finishBesideNeighbour(1, MAX_STEPS_IN_ROUND)).isEqualTo(MESSAGES);
+  }
+
+  @Test
+  void noLaterMessageOvertakesThoseOfALostNode() {
+    hold(1);
+    crowd.publish(1, MESSAGES, identity());
+    crowd.settle();
+
+    loseNode2();
+    crowd.runRound();
+    Holder next = crowd.new Holder(1, 1, MESSAGES);
+    crowd.settle();
+
+    assertAllReturnedInOrder(next, 0);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, x-message-ttl", "4, x-message-ttl", "1, x-max-length", "4, x-max-length"})
+  void aPolicyDropsBacklogs(int queues, String limit) {
+    crowd.shard.declareWith(Map.of("x-message-ttl", 50_000));
+    for (long id = 1; id <= queues; id++) {
+      crowd.publish(id, MESSAGES / queues, identity());
+    }
+    crowd.settle();
+    crowd.shard.setTime(40_000);
+
+    crowd.shard.useSettings(Simulation.declared(Map.of(limit, 1_000)));
+
+    int kept = limit.equals("x-max-length") ? 1_000 * queues : 0;
+    assertThat(finishBesideNeighbour(1, MAX_STEPS_IN_ROUND)).isEqualTo(MESSAGES - kept);
+  }
+
+  private long count(Operation.KindCase kind) {
+    return crowd.shard.committed().stream().filter(one -> one.getKindCase() == kind).count();
+  }
+
+  @Test
+  void theAutoDeleteQueuesOfALostNodeGo() {
+    crowd = newShard(true);
+    hold(200);
+
+    loseNode2();
+    finishBesideNeighbour(1, MAX_STEPS_IN_ROUND);
+
+    assertThat(count(Operation.KindCase.CLOSE_QUEUE)).isEqualTo(200);
+  }
+
+  @Test
+  void theAutoDeleteQueuesOfAClientShareEntries() {
+    crowd = newShard(true);
+    for (Holder holder : hold(200)) {
+      holder.handle().cancel();
+    }
+    crowd.settle();
+
+    for (long id = 1; id <= 200; id++) {
+      crowd.client(2).requests().delete(queue(id), DeleteCondition.LAST_CONSUMER_GONE, null, false);
+    }
+    for (int round = 0; round < 10; round++) {
+      crowd.runRound();
+    }
+
+    assertThat(count(Operation.KindCase.CLOSE_QUEUE)).isBetween(20L, 100L);
+    finishBesideNeighbour(2, MAX_STEPS_IN_ROUND);
+    assertThat(count(Operation.KindCase.CLOSE_QUEUE)).isEqualTo(200);
+  }
+
+  @Test
+  void theFirstConsumersOfAutoDeleteQueuesShareEntries() {
+    crowd = newShard(true);
+    LongStream.rangeClosed(1, 200).forEach(id -> crowd.new Holder(2, id, 1));
+
+    for (int round = 0; round < 10; round++) {
+      crowd.runRound();
+    }
+
+    assertThat(count(Operation.KindCase.SET_HAD_CONSUMER)).isBetween(20L, 100L);
+  }
+
+  @Test
+  void theQueuesOfADeletedVirtualHostGo() {
+    hold(200);
+
+    LongStream.rangeClosed(1, 200).forEach(crowd.shard::deleteDefinition);
+    finishBesideNeighbour(1, MAX_STEPS_IN_ROUND);
+
+    assertThat(count(Operation.KindCase.DELETE_QUEUE)).isEqualTo(200);
+  }
+}
