@@ -100,8 +100,9 @@ class ShardSimulationTest {
     }
   }
 
+  /** In run 23, an abandoned auto-delete queue waits for a consumer that it then refuses. */
   @ParameterizedTest
-  @ValueSource(ints = {0, 1, 2, 3, 4, 5})
+  @ValueSource(ints = {0, 1, 2, 3, 4, 23})
   void allChecksPassWithSmallSlices(int number) {
     long seed = Features.FIRST_WITH_SLICES + number;
     try (Simulation simulation = new Simulation(seed, Mutation.NONE, false)) {

@@ -15,7 +15,7 @@ enum Situation {
   TIMED_OUT_TAKEOVER_ENDS_CONSUMER(2587),
 
   /** The twin's transaction has failed, and a further copy is stored although the twin is back. */
-  KEY_HAS_PASSED_TO_COPY_OF_HELD_TWIN(1129),
+  KEY_HAS_PASSED_TO_COPY_OF_HELD_TWIN(499),
 
   /** A rejection or an ack that would make a letter follows the entry that closes its queue. */
   CLOSED_QUEUE_KEEPS_MESSAGE_INSTEAD_OF_LETTER(1529);

@@ -71,7 +71,7 @@ final class RequestHandler {
       }
       if (!passed.contains(queueId) && runOrRefuse(frontend, request)) {
         all.remove();
-        frontend.onServed(request);
+        onServed(frontend, request);
         isAnyServed = true;
         left--;
       } else if (awaitsLog(queueId)) {
@@ -81,6 +81,14 @@ final class RequestHandler {
       } else if (!awaitsMemory(frontend, request)) {
         return;
       }
+    }
+  }
+
+  private void onServed(FrontendSession frontend, Request request) {
+    frontend.onServed(request);
+    QueueLeader queue = request.hasConsume() ? queues.awake(request.getQueueId()) : null;
+    if (queue != null) {
+      queue.deletion().onConsumeServed();
     }
   }
 

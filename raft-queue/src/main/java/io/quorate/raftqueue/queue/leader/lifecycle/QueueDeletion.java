@@ -75,6 +75,9 @@ public final class QueueDeletion {
 
   private boolean isReviewScheduled;
 
+  /** Whether only a request to consume has kept it from being closed as abandoned. */
+  private boolean isSparedForConsumer;
+
   /** Whether a request has waited since the last review. It is gone if its link has broken. */
   private boolean isRequestWaiting;
 
@@ -288,13 +291,20 @@ public final class QueueDeletion {
    * record of its first consumer and the acceptance of that consumer.
    */
   public void closeIfAbandoned() {
-    closeWhenPaid(
-        Occasion.ABANDONED,
+    boolean isAbandoned =
         hadConsumer()
             && definitions.isAutoDelete(queue.id())
             && !queue.consumers().anyActive()
-            && proposed != Proposed.HAD_NONE
-            && !leaders.isConsumerWaiting.test(queue.id()));
+            && proposed != Proposed.HAD_NONE;
+    isSparedForConsumer = isAbandoned && leaders.isConsumerWaiting.test(queue.id());
+    closeWhenPaid(Occasion.ABANDONED, isAbandoned && !isSparedForConsumer);
+  }
+
+  /** A request to consume has its reply. If that is a refusal, the queue is still abandoned. */
+  public void onConsumeServed() {
+    if (isSparedForConsumer) {
+      leaders.closeIfAbandoned(queue);
+    }
   }
 
   private void closeWhenPaid(Occasion occasion, boolean isDue) {
