@@ -78,7 +78,6 @@ class ProtosTest {
         pair(Definitions.Progress.class, ImportProgress.newBuilder()),
         pair(ExchangeDefinition.class, Exchange.newBuilder(), "policy"),
         pair(ExplainedSetting.class, io.quorate.admin.v1.ExplainedSetting.newBuilder()),
-        pair(ExchangeDefinition.class, Exchange.newBuilder()),
         pair(FlowMap.class, GetMapResponse.newBuilder(), "incomplete"),
         pair(ImportReport.Counts.class, ImportCounts.newBuilder(), "kind"),
         pair(Migrations.Tally.class, MigrationTally.newBuilder()),
