@@ -1,5 +1,6 @@
 import { type Item, type Schema, ApiError, change, forEach, read } from '../data/api'
 import { count } from '../format'
+import { Notice } from '../ui'
 import { type Entry, TRASH, restore } from './trash'
 import { offerReversal } from './undo'
 
@@ -57,14 +58,11 @@ export async function makeChange(done: string, plan: Impact | undefined, make: (
 export function Removals({ impact }: { impact: Impact }) {
   const further = Math.max(0, impact.removals.length - MAX_SHOWN) + impact.omitted_removals
   return (
-    <div role="alert">
-      <strong>This will {impact.text}.</strong>
-      <ul class="matches">
-        {impact.removals.slice(0, MAX_SHOWN).map((one, i) => (
-          <li key={i} class={one.fate === 'gone' ? 'problem' : 'warning'}><bdi>{one.queue}</bdi>{one.vhost !== '/' && <> in <bdi>{one.vhost}</bdi></>}: {one.text}.</li>
-        ))}
-        {further > 0 && <li class="warning">and {count(further)} more</li>}
-      </ul>
-    </div>
+    <Notice severity={impact.removals.some((one) => one.fate === 'gone') ? 'critical' : 'warning'} role="alert" title={`This will ${impact.text}.`}>
+      {impact.removals.slice(0, MAX_SHOWN).map((one, i) => (
+        <div key={i}><bdi>{one.queue}</bdi>{one.vhost !== '/' && <> in <bdi>{one.vhost}</bdi></>}: {one.text}.</div>
+      ))}
+      {further > 0 && <div>and {count(further)} more</div>}
+    </Notice>
   )
 }

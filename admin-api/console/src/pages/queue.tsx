@@ -1,3 +1,4 @@
+import { Pause, Play } from 'lucide-preact'
 import { useState } from 'preact/hooks'
 import { type Me, type Schema, change, hasTag, useRead } from '../data/api'
 import { Move } from './bridges'
@@ -5,25 +6,17 @@ import { QueueFlows } from './flows'
 import { bytes, count, duration, rate, settingText, ifKnown } from '../format'
 import { Messages } from './messages'
 import { Publish } from './publish'
-import { Chart, Choice, Figure, Form, Problem, Question, Section, Table, Text, rateRows, rows, trend, useRange } from '../ui'
+import { Badge, Button, Chart, Choice, Figure, FigureRow, Form, Loading, Notice, PageHeader, Problem, Question, Section, Table, Tabs, Text, rateRows, rows, toneOf, trend, useRange } from '../ui'
 import { Removal } from './queues'
+import { QueueSettings, appliedValue } from './queue-settings'
 import { TimeInQueue } from './time-in-queue'
-import { link, mapLink } from '../route'
+import { link, mapLink, query } from '../route'
 import { NamedConsumers, StreamFigures, lag } from './stream'
 
 type Consumer = Schema<'Consumer'>
 export type Binding = Schema<'Binding'>
 
-/** The arguments and policies of a queue as a list: which one decides is said by its origin. */
-function settings(queue: Schema<'Queue'>) {
-  const declared = Object.entries(queue.arguments).map(([key, value]) => ({ key, value, origin: 'argument' }))
-  const names = [queue.policy, queue.operator_policy].filter(Boolean).join(' and ')
-  const byPolicy = Object.entries(queue.effective_policy_definition).map(([key, value]) => ({ key, value, origin: `policy ${names}` }))
-  return [...declared, ...byPolicy]
-}
-
-/** The steps that change messages for consumers: an argument comes before a policy. */
-const transformation = (queue?: Schema<'Queue'>) => String(queue?.arguments['x-transform'] ?? queue?.effective_policy_definition.transform ?? '')
+const PARTS: [string | undefined, string][] = [[undefined, 'State'], ['messages', 'Messages'], ['clients', 'Clients']]
 
 type Removed = NonNullable<Schema<'Queue'>['dropped']>
 
@@ -83,12 +76,69 @@ function Bindings({ vhost, name }: { vhost: string; name: string }) {
   )
 }
 
+function QueueFigures({ queue }: { queue: Schema<'Queue'> }) {
+  const { message_stats: stats, dropped } = queue
+  return (
+    <FigureRow>
+      <Figure name="Ready" value={ifKnown(queue.messages_ready)} note={trend(queue.messages_ready, queue.messages_ready_details?.rate)} />
+      <Figure name="Unacknowledged" value={ifKnown(queue.messages_unacknowledged)} />
+      <Figure name="Oldest" value={queue.oldest_message_seconds === undefined ? '–' : duration(queue.oldest_message_seconds)} />
+      <Figure name="In" value={ifKnown(stats?.publish_details?.rate, rate)} />
+      <Figure name="Out" value={ifKnown(stats?.deliver_get_details?.rate, rate)} />
+      <Figure name="Consumers" value={ifKnown(queue.consumers)} />
+      <Figure name="Size" value={ifKnown(queue.message_bytes, bytes)} />
+      {dropped && <Dropped dropped={dropped} />}
+      {dropped && dropped.refused > 0 && <Figure name="Refused" value={count(dropped.refused)} />}
+    </FigureRow>
+  )
+}
+
+function Consumers({ queue }: { queue: Schema<'Queue'> }) {
+  const consumers = useRead('/consumers/{vhost}', { path: { vhost: queue.vhost }, query: { queue: queue.name } })
+  const isStream = queue.type === 'stream'
+  return (
+    <Section title="Consumers">
+      <Problem error={consumers.error} />
+      <Table<Consumer>
+        label="Consumers"
+        items={consumers.value}
+        keyOf={(one) => one.id + one.consumer_tag}
+        empty="None."
+        columns={[
+          { name: 'Client', cell: (one) => <a href={link('connections') + query({ filter: one.channel_details.connection_name })}>{settingText(one.channel_details.user_provided_name ?? one.channel_details.user)}, {one.channel_details.peer_host}</a> },
+          { name: 'Tag', wide: true, cell: (one) => <code>{one.consumer_tag}</code> },
+          ...(isStream ? [{ name: 'Lag', number: true, cell: (one: Consumer) => lag(queue, one.arguments['x-stream-offset-now'] as number | undefined) }] : []),
+          { name: 'Prefetch', number: true, wide: isStream, cell: (one) => (one.prefetch_count === 0 ? 'no limit' : count(one.prefetch_count)) },
+          { name: 'Unacked', number: true, cell: (one) => count(one.messages_unacknowledged) },
+          { name: 'Oldest for', number: true, wide: isStream, cell: (one) => (one.oldest_unacknowledged_ms === undefined ? '–' : duration(one.oldest_unacknowledged_ms / 1000)) },
+          { name: 'Acks', wide: true, cell: (one) => (one.ack_required ? 'by the client' : 'automatic') },
+        ]}
+      />
+    </Section>
+  )
+}
+
+const Replicas = ({ queue }: { queue: Schema<'Queue'> }) => (
+  <Section title="Replicas">
+    <Table<string>
+      label="Replicas"
+      items={queue.members ?? []}
+      keyOf={(one) => one}
+      empty={`None. The queue is in the memory of ${queue.node}, since it is ${queue.exclusive ? 'exclusive' : 'not durable'}.`}
+      columns={[
+        { name: 'Node', cell: (one) => one },
+        { name: 'Role', cell: (one) => (one === queue.leader ? 'leader' : 'follower') },
+        { name: 'State', cell: (one) => (queue.online?.includes(one) ? <Badge severity="ok">reachable</Badge> : <Badge severity="degraded">unreachable</Badge>) },
+      ]}
+    />
+  </Section>
+)
+
 export function Queue({ vhost, name, view, me }: { vhost: string; name: string; view?: string; me: Me }) {
   const range = useRange()
   const path = { vhost, queue: name }
   const queue = useRead('/queues/{vhost}/{queue}', { path, query: view ? {} : range.parameters }, { subject: link(vhost, name) })
   const value = queue.value
-  const consumers = useRead('/consumers/{vhost}', view ? null : { path: { vhost }, query: { queue: name } })
   const [dialog, setDialog] = useState<'purge' | 'delete' | 'move'>()
   const isStream = value?.type === 'stream'
   const stats = value?.message_stats
@@ -101,66 +151,34 @@ export function Queue({ vhost, name, view, me }: { vhost: string; name: string; 
   const isPaused = value?.state === 'paused'
   const [error, setError] = useState<Error>()
   const pause = () => change('put', `/queues/{vhost}/{queue}/${isPaused ? 'resume' : 'pause'}`, { path }).then(() => setError(undefined), setError)
-  const tabs: [string | undefined, string][] = [[undefined, 'State'], ['messages', 'Messages'], ['clients', 'Clients']]
   return (
     <>
-      <p class="trail"><a href="#/queues">Queues</a>{vhost !== '/' && <> / {vhost}</>}</p>
-      <header>
-        <h1>{name}</h1>
+      <PageHeader
+        title={name}
+        trail={<><a href={link('queues')}>Queues</a>{vhost !== '/' && <> / {vhost}</>}</>}
+        badges={value && <><Badge>{value.type}</Badge>{isPaused && <Badge severity="warning">paused</Badge>}</>}
+      >
         {value && (
-          <div class="actions">
-            <a href={mapLink(vhost, 'queue', name)}>Show on the map</a>
-            {!isStream && <button type="button" class={isPaused ? 'main' : undefined} onClick={pause}>{isPaused ? 'Resume' : 'Pause'}</button>}
-            {!isStream && hasTag(me, 'policymaker') && <button type="button" onClick={() => setDialog('move')}>Move messages …</button>}
-            {!isStream && <button type="button" onClick={() => setDialog('purge')}>Purge …</button>}
-            <button type="button" onClick={() => setDialog('delete')}>Delete …</button>
-          </div>
+          <>
+            <Button href={mapLink(vhost, 'queue', name)}>Show on the map</Button>
+            {!isStream && <Button kind={isPaused ? 'main' : undefined} icon={isPaused ? Play : Pause} onClick={pause}>{isPaused ? 'Resume' : 'Pause'}</Button>}
+            {!isStream && hasTag(me, 'policymaker') && <Button onClick={() => setDialog('move')}>Move messages …</Button>}
+            {!isStream && <Button onClick={() => setDialog('purge')}>Purge …</Button>}
+            <Button onClick={() => setDialog('delete')}>Delete …</Button>
+          </>
         )}
-      </header>
+      </PageHeader>
       <Problem error={error ?? queue.error} />
-      {isStream && <StreamFigures stream={value} />}
-      {value && !isStream && (
-        <dl class="figures">
-          <Figure name="Ready" value={ifKnown(value.messages_ready)} note={trend(value.messages_ready, value.messages_ready_details?.rate)} />
-          <Figure name="Unacknowledged" value={ifKnown(value.messages_unacknowledged)} />
-          <Figure name="Oldest" value={value.oldest_message_seconds === undefined ? '–' : duration(value.oldest_message_seconds)} />
-          <Figure name="In" value={ifKnown(stats?.publish_details?.rate, rate)} />
-          <Figure name="Out" value={ifKnown(stats?.deliver_get_details?.rate, rate)} />
-          <Figure name="Consumers" value={ifKnown(value.consumers)} />
-          <Figure name="Size" value={ifKnown(value.message_bytes, bytes)} />
-          {value.dropped && <Dropped dropped={value.dropped} />}
-          {value.dropped && value.dropped.refused > 0 && <Figure name="Refused" value={count(value.dropped.refused)} />}
-        </dl>
-      )}
-      <ul class="tabs" aria-label="Parts of the queue">
-        {tabs.map(([part, title]) => (
-          <li key={title}><a href={link('queues', vhost, name, ...(part ? [part] : []))} aria-current={part === view ? 'page' : undefined}>{title}</a></li>
-        ))}
-      </ul>
-      {view && isPaused && <p class="health degraded">The queue is paused.</p>}
-      {view === 'messages' && <Messages vhost={vhost} queue={name} steps={transformation(value)} total={value?.messages} isStream={isStream} />}
+      {!view && value?.problem && <Notice severity={toneOf(value.problem_severity)} role="status">{value.problem}</Notice>}
+      {view && isPaused && <Notice severity="warning">The queue is paused.</Notice>}
+      {value && (isStream ? <StreamFigures stream={value} /> : <QueueFigures queue={value} />)}
+      <Tabs label="Parts of the queue" tabs={PARTS.map(([part, title]) => ({ title, href: link('queues', vhost, name, ...(part ? [part] : [])), isCurrent: part === view }))} />
+      {!view && !value && !queue.error && <Loading />}
+      {view === 'messages' && <Messages vhost={vhost} queue={name} steps={String(appliedValue(value, 'transform') ?? '')} total={value?.messages} isStream={isStream} />}
       {view === 'clients' && <QueueFlows vhost={vhost} name={name} />}
       {!view && value && (
         <>
-          {value.problem && <p class={'health ' + (value.state === 'down' ? 'unavailable' : 'degraded')} role="status">{value.problem}</p>}
-          <Section title="Consumers">
-            <Problem error={consumers.error} />
-            <Table<Consumer>
-              label="Consumers"
-              items={consumers.value}
-              keyOf={(one) => one.id + one.consumer_tag}
-              empty="None."
-              columns={[
-                { name: 'Client', cell: (one) => <a href={`#/connections?filter=${encodeURIComponent(one.channel_details.connection_name)}`}>{settingText(one.channel_details.user_provided_name ?? one.channel_details.user)}, {one.channel_details.peer_host}</a> },
-                { name: 'Tag', wide: true, cell: (one) => <code>{one.consumer_tag}</code> },
-                ...(isStream ? [{ name: 'Lag', number: true, cell: (one: Consumer) => lag(value, one.arguments['x-stream-offset-now'] as number | undefined) }] : []),
-                { name: 'Prefetch', number: true, wide: isStream, cell: (one) => (one.prefetch_count === 0 ? 'no limit' : count(one.prefetch_count)) },
-                { name: 'Unacked', number: true, cell: (one) => count(one.messages_unacknowledged) },
-                { name: 'Oldest for', number: true, wide: isStream, cell: (one) => (one.oldest_unacknowledged_ms === undefined ? '–' : duration(one.oldest_unacknowledged_ms / 1000)) },
-                { name: 'Acks', wide: true, cell: (one) => (one.ack_required ? 'by the client' : 'automatic') },
-              ]}
-            />
-          </Section>
+          <Consumers queue={value} />
           {isStream && <NamedConsumers vhost={vhost} name={name} />}
           <Section title="Messages" actions={range.buttons}>
             <div class="charts">
@@ -173,39 +191,8 @@ export function Queue({ vhost, name, view, me }: { vhost: string; name: string; 
             <Publish vhost={vhost} exchange="" routingKey={name} />
           </Section>
           <Bindings vhost={vhost} name={name} />
-          <Section title="Replicas">
-            {value.members ? (
-              <Table<string>
-                label="Replicas"
-                items={value.members}
-                keyOf={(one) => one}
-                empty="None."
-                columns={[
-                  { name: 'Node', cell: (one) => one },
-                  { name: 'Role', cell: (one) => (one === value.leader ? 'leader' : 'follower') },
-                  { name: 'State', cell: (one) => (value.online?.includes(one) ? 'reachable' : <strong class="warning">unreachable</strong>) },
-                ]}
-              />
-            ) : (
-              <p class="empty">None. The queue is in the memory of {value.node}, since it is {value.exclusive ? 'exclusive' : 'not durable'}.</p>
-            )}
-          </Section>
-          <Section title="Settings">
-            <Table
-              label="Settings"
-              items={settings(value)}
-              keyOf={(one) => one.origin + one.key}
-              empty="No arguments, no policy."
-              columns={[
-                { name: 'Key', cell: (one) => one.key },
-                { name: 'Value', cell: (one) => <code>{settingText(one.value)}</code> },
-                { name: 'From', cell: (one) => one.origin },
-              ]}
-            />
-            {value.settings_without_effect?.map((one) => (
-              <p key={one.key + ' ' + one.policy} class="warning"><code>{one.key}</code>{one.policy && ` of policy ${one.policy}`} has no effect, because {one.reason}.</p>
-            ))}
-          </Section>
+          <QueueSettings queue={value} />
+          <Replicas queue={value} />
         </>
       )}
       {dialog === 'move' && value && <Move queue={value} onClose={() => close(false)} />}

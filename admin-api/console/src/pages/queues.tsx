@@ -1,11 +1,13 @@
+import { Layers, Plus } from 'lucide-preact'
 import { useState } from 'preact/hooks'
 import { type Parts, type Queue, type Read, change, forEach, read, useOnce, useVhosts } from '../data/api'
-import { count, duration, parseSettings, plural, rate, ifKnown } from '../format'
-import { Choice, type Column, Dialog, Form, Lines, PagedTable, Problem, Spark, Text, rows, trend } from '../ui'
+import { count, duration, plural, rate, ifKnown } from '../format'
+import { Badge, Button, type Column, Dialog, Empty, Form, PageHeader, PagedTable, Problem, SeverityIcon, Spark, rows, toneOf, trend } from '../ui'
 import { link, query, setParameter, useRoute } from '../route'
+import { NewQueue, declareQueue } from './new-queue'
 import { type Removed, offerUndo } from './undo'
 
-const SHOWN = 'name,vhost,type,policy,operator_policy,problem,consumers,messages,messages_details,messages_ready,messages_ready_details,messages_unacknowledged,message_stats,state,oldest_message_seconds'
+const SHOWN = 'name,vhost,type,policy,operator_policy,problem,problem_severity,consumers,messages,messages_details,messages_ready,messages_ready_details,messages_unacknowledged,message_stats,state,oldest_message_seconds'
 
 /** The last five minutes of each queue. */
 const HISTORY = { lengths_age: 300, lengths_incr: 30 }
@@ -13,8 +15,8 @@ const HISTORY = { lengths_age: 300, lengths_incr: 30 }
 /** One for each kind of condition; a click adds it to the filter. */
 const EXAMPLES = ['ready>1000', 'consumers=0', 'unacked>0', 'in>100', 'oldest>60', 'state:paused', 'type:quorum', 'type:stream', 'problem:yes']
 
-/** Whether a filter can be the name of a new queue. */
-const isName = (filter: string) => /^[^\s<>=!]+$/.test(filter)
+/** Whether a filter looks like the name of a new queue, and neither like a condition nor like a pattern. */
+const isName = (filter: string) => /^[\p{L}\p{N}][\p{L}\p{N}_./-]*$/u.test(filter)
 
 const withCondition = (filter: string, condition: string) => (filter.split(/\s+/).includes(condition) ? filter : `${filter} ${condition}`.trim())
 
@@ -93,28 +95,36 @@ export function Removal({ kind, queues, onClose }: { kind: 'purge' | 'delete'; q
   )
 }
 
-/** Declares a queue that survives the failure of a node, and shows it. */
-async function declare(vhost: string, name: string, settings = {}) {
-  await change('put', '/queues/{vhost}/{queue}', { path: { vhost, queue: name }, body: { durable: true, arguments: settings } })
-  location.hash = link('queues', vhost, name)
+function ProblemOf({ queue: { problem, problem_severity, state } }: { queue: Queue }) {
+  if (!problem) {
+    return state === 'running' ? null : <Badge severity="warning">{state === 'down' ? 'no leader' : state}</Badge>
+  }
+  const severity = toneOf(problem_severity)
+  return <span class="marked" data-severity={severity} title={problem}><SeverityIcon severity={severity} /><span class="hidden">{severity}: </span>{problem}</span>
 }
 
-function NewQueue({ vhosts, inVhost, suggested, onClose }: { vhosts: string[]; inVhost: string; suggested: string; onClose: (isDone: boolean) => void }) {
-  const [name, setName] = useState(suggested)
-  const [vhost, setVhost] = useState(inVhost)
-  const [isStream, setStream] = useState(false)
-  const [settings, setSettings] = useState('')
-  return (
-    <Dialog title="New queue" onClose={() => onClose(false)}>
-      <Form action={() => declare(vhost, name, { ...(isStream && { 'x-queue-type': 'stream' }), ...parseSettings(settings) })} submit="Declare" onCancel={() => onClose(false)}>
-        <Text label="Name" value={name} onValue={setName} required />
-        {vhosts.length > 1 && <Choice label="Virtual host" value={vhost} onValue={setVhost} options={vhosts} />}
-        <label class="check"><input type="checkbox" checked={isStream} onChange={(e) => setStream(e.currentTarget.checked)} /> A stream: messages stay after they were read</label>
-        <Lines label="Arguments" value={settings} onValue={setSettings} rows={3} hint={`One a line, such as ${isStream ? 'x-max-age = 7D. Without a limit it fills the disk.' : 'x-single-active-consumer = true. None are needed.'}`} />
-      </Form>
-      <p class="quiet">The queue is durable and replicated.</p>
-    </Dialog>
-  )
+function Trend({ queue }: { queue: Queue }) {
+  const words = queue.type === 'stream' ? '' : trend(queue.messages_ready, queue.messages_ready_details?.rate)
+  return <span title={words}><Spark values={rows([queue.messages_details]).map((row) => row[1])} /><span class="hidden">{words}</span></span>
+}
+
+/** A list of problems leaves their texts the room of the rates. */
+function columnsOf(hasVhosts: boolean, isOfProblems: boolean) {
+  const columns: (Column<Queue> | false)[] = [
+    { name: 'Name', sort: 'name', width: isOfProblems ? '22%' : undefined, cell: (queue) => <a href={link('queues', queue.vhost, queue.name)} title={queue.name}>{queue.name}{hasVhosts && <small class="narrow">{queue.vhost}</small>}</a> },
+    { name: 'Problem', cell: (queue) => <ProblemOf queue={queue} /> },
+    hasVhosts && { name: 'Virtual host', width: '92px', wide: true, cell: (queue) => queue.vhost },
+    !isOfProblems && { name: 'Type', width: '68px', sort: 'type', wide: 'wider', cell: (queue) => queue.type },
+    !isOfProblems && { name: 'Policy', width: '84px', sort: 'policy', wide: 'widest', cell: (queue) => [queue.policy, queue.operator_policy].filter(Boolean).join(', ') },
+    { name: 'Ready', sort: 'messages_ready', number: true, cell: (queue) => ifKnown(queue.messages_ready) },
+    { name: 'Unacked', sort: 'messages_unacknowledged', number: true, wide: true, cell: (queue) => ifKnown(queue.messages_unacknowledged) },
+    { name: 'Oldest', width: '68px', sort: 'oldest_message_seconds', number: true, wide: 'widest', cell: (queue) => (queue.oldest_message_seconds === undefined ? '–' : duration(queue.oldest_message_seconds)) },
+    !isOfProblems && { name: 'In', width: '76px', sort: 'message_stats.publish_details.rate', number: true, wide: 'wider', cell: (queue) => ifKnown(queue.message_stats?.publish_details?.rate, rate) },
+    !isOfProblems && { name: 'Out', width: '76px', sort: 'message_stats.deliver_get_details.rate', number: true, wide: 'wider', cell: (queue) => ifKnown(queue.message_stats?.deliver_get_details?.rate, rate) },
+    { name: 'Consumers', width: '100px', sort: 'consumers', number: true, wide: 'wider', cell: (queue) => ifKnown(queue.consumers) },
+    { name: 'Trend', width: '92px', sort: 'messages_details.rate', wide: 'widest', cell: (queue) => <Trend queue={queue} /> },
+  ]
+  return columns.filter((one) => one !== false)
 }
 
 export function Queues() {
@@ -126,20 +136,6 @@ export function Queues() {
   const [selection, setSelection] = useState(new Map<string, Queue>())
   const [counts, setCounts] = useState<[number, number]>()
   const [dialog, setDialog] = useState<'purge' | 'delete' | 'new'>()
-
-  const columns: Column<Queue>[] = [
-    { name: 'Name', sort: 'name', cell: (queue) => <a href={link('queues', queue.vhost, queue.name)} title={queue.name}>{queue.name}{vhosts.length > 1 && <small class="narrow">{queue.vhost}</small>}</a> },
-    ...(vhosts.length > 1 ? [{ name: 'Virtual host', width: '11%', wide: true, cell: (queue: Queue) => queue.vhost }] : []),
-    { name: 'Type', width: '68px', sort: 'type', wide: 'widest', cell: (queue) => queue.type },
-    { name: 'Policy', width: '96px', sort: 'policy', wide: 'widest', cell: (queue) => [queue.policy, queue.operator_policy].filter(Boolean).join(', ') },
-    { name: 'Ready', sort: 'messages_ready', number: true, cell: (queue) => ifKnown(queue.messages_ready) },
-    { name: 'Unacked', sort: 'messages_unacknowledged', number: true, cell: (queue) => ifKnown(queue.messages_unacknowledged) },
-    { name: 'Oldest', sort: 'oldest_message_seconds', number: true, wide: 'widest', cell: (queue) => (queue.oldest_message_seconds === undefined ? '–' : duration(queue.oldest_message_seconds)) },
-    { name: 'In', sort: 'message_stats.publish_details.rate', number: true, wide: true, cell: (queue) => ifKnown(queue.message_stats?.publish_details?.rate, rate) },
-    { name: 'Out', sort: 'message_stats.deliver_get_details.rate', number: true, wide: true, cell: (queue) => ifKnown(queue.message_stats?.deliver_get_details?.rate, rate) },
-    { name: 'Consumers', width: '104px', sort: 'consumers', number: true, wide: true, cell: (queue) => (queue.consumers === 0 && queue.messages_ready !== 0 && queue.problem ? <strong class="warning">0</strong> : ifKnown(queue.consumers)) },
-    { name: 'Trend', width: '160px', sort: 'messages_details.rate', wide: 'wider', cell: (queue) => <><Spark values={rows([queue.messages_details]).map((row) => row[1])} /> {queue.state === 'down' ? <strong class="warning">no leader</strong> : queue.state === 'paused' ? <strong class="warning">paused</strong> : queue.type === 'stream' ? 'stream' : trend(queue.messages_ready, queue.messages_ready_details?.rate)}</> },
-  ]
   const close = (isDone: boolean) => {
     setDialog(undefined)
     if (isDone) {
@@ -148,12 +144,11 @@ export function Queues() {
   }
   return (
     <>
-      <header>
-        <h1>Queues</h1>
-        <button type="button" onClick={() => setDialog('new')}>New queue</button>
-      </header>
+      <PageHeader title="Queues" about="Queues and streams keep messages for their consumers.">
+        <Button kind="main" icon={Plus} onClick={() => setDialog('new')}>New queue</Button>
+      </PageHeader>
       <form class="bar" role="search" onSubmit={(event) => { event.preventDefault(); openQueue(filter.text, filter.vhost) }}>
-        <input type="search" aria-label="Filter" aria-describedby="filter-help" placeholder="Name or condition" value={filter.text} onInput={(e) => setParameter('filter', e.currentTarget.value)} />
+        <input type="search" aria-label="Filter" aria-describedby="filter-help" placeholder="Part of a name, or a condition" value={filter.text} onInput={(e) => setParameter('filter', e.currentTarget.value)} />
         {vhosts.length > 1 && (
           <select aria-label="Virtual host" value={filter.vhost} onChange={(e) => setParameter('vhost', e.currentTarget.value)}>
             <option value="">All virtual hosts</option>
@@ -164,24 +159,25 @@ export function Queues() {
       </form>
       <p id="filter-help" class="quiet">
         Conditions: {EXAMPLES.map((one) => (
-          <button key={one} type="button" class="link" onClick={() => setParameter('filter', withCondition(filter.text, one))}>{one}</button>
+          <Button key={one} kind="link" onClick={() => setParameter('filter', withCondition(filter.text, one))}>{one}</Button>
         ))}
       </p>
       {selection.size > 0 && (
         <div class="bar selected" role="group" aria-label="Selected queues">
           <strong>{count(selection.size)} selected</strong>
-          <button type="button" onClick={() => setDialog('purge')}>Purge …</button>
-          <button type="button" onClick={() => setDialog('delete')}>Delete …</button>
-          <button type="button" onClick={() => setSelection(new Map())}>Select none</button>
+          <Button onClick={() => setDialog('purge')}>Purge …</Button>
+          <Button onClick={() => setDialog('delete')}>Delete …</Button>
+          <Button onClick={() => setSelection(new Map())}>Select none</Button>
         </div>
       )}
       <PagedTable<Queue>
         load={(read, paging) => readPage(read, filter.vhost, { filter: filter.text, columns: SHOWN, ...HISTORY, ...paging })}
         filter={{ filter: filter.text, vhost: filter.vhost }}
-        columns={columns}
+        columns={columnsOf(vhosts.length > 1, filter.text.includes('problem:yes'))}
         keyOf={keyOf}
         nameOf={nameOf}
         label="Queues"
+        empty={<Empty icon={Layers} title="No queues yet">Make one with New queue, or let an application declare its own.</Empty>}
         sort={sort}
         onSort={(value) => setParameter('sort', value)}
         selection={selection}
@@ -189,10 +185,10 @@ export function Queues() {
         onCount={(filtered, total) => setCounts((old) => (old?.[0] === filtered && old[1] === total ? old : [filtered, total]))}
       />
       {counts?.[0] === 0 && isName(filter.text) && (
-        <Form action={() => declare(newVhost, filter.text)} submit={`Declare queue ${filter.text}`} />
+        <Form action={() => declareQueue(newVhost, filter.text)} submit={`Declare queue ${filter.text}`} />
       )}
       {(dialog === 'purge' || dialog === 'delete') && <Removal kind={dialog} queues={[...selection.values()]} onClose={close} />}
-      {dialog === 'new' && <NewQueue vhosts={vhosts} inVhost={newVhost} suggested={isName(filter.text) ? filter.text : ''} onClose={close} />}
+      {dialog === 'new' && <NewQueue inVhost={newVhost} suggested={isName(filter.text) ? filter.text : ''} onClose={() => close(false)} />}
     </>
   )
 }

@@ -1,6 +1,6 @@
 import { type Queue, type Schema, useRead } from '../data/api'
 import { bytes, count, moment, rate, ifKnown } from '../format'
-import { Figure, Problem, Section, Table } from '../ui'
+import { Figure, FigureRow, Problem, Section, Table } from '../ui'
 
 type NamedConsumer = Schema<'NamedConsumer'>
 
@@ -12,13 +12,13 @@ export const lag = ({ first_offset = 0, next_offset }: Queue, offset?: number) =
 export function StreamFigures({ stream }: { stream: Queue }) {
   const isKnown = stream.messages !== 0 && stream.next_offset !== undefined
   return (
-    <dl class="figures">
+    <FigureRow>
       <Figure name="Messages" value={ifKnown(stream.messages)} note={isKnown && `since ${moment(stream.first_appended_at! / 1000)}`} />
       <Figure name="Last offset" value={isKnown ? count(stream.next_offset! - 1) : '–'} note={isKnown && `first ${count(stream.first_offset!)}`} />
       <Figure name="In" value={ifKnown(stream.message_stats?.publish_details?.rate, rate)} />
       <Figure name="Consumers" value={ifKnown(stream.consumers)} />
       <Figure name="Size" value={ifKnown(stream.message_bytes, bytes)} />
-    </dl>
+    </FigureRow>
   )
 }
 

@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { type Page, type Read, ApiError, read, useLoad } from '../data/api'
 import { count } from '../format'
@@ -41,7 +42,7 @@ async function readPages<T>(readPage: (page: number) => Promise<Page<T>>, first:
 /**
  * A list of any length: only the rows in sight exist, and only their pages are asked for. They are asked for again every few seconds.
  */
-export function PagedTable<T>({ load, filter, columns, keyOf, nameOf, label, sort, onSort, selection, onSelection, onCount }: {
+export function PagedTable<T>({ load, filter, columns, keyOf, nameOf, label, sort, onSort, selection, onSelection, onCount, empty }: {
   load: (read: Read, paging: Paging) => Promise<Page<T>>
   /** All that `load` depends on. */
   filter: Record<string, string>
@@ -56,6 +57,8 @@ export function PagedTable<T>({ load, filter, columns, keyOf, nameOf, label, sor
   selection?: Map<string, T>
   onSelection?: (selection: Map<string, T>) => void
   onCount?: (filtered: number, total: number) => void
+  /** What stands in place of the rows if there are none, and no filter is the reason. */
+  empty?: ComponentChildren
 }) {
   const [range, setRange] = useState<[number, number]>([0, 40])
   const [selecting, setSelecting] = useState<{ isBusy?: boolean; error?: Error }>({})
@@ -167,7 +170,7 @@ export function PagedTable<T>({ load, filter, columns, keyOf, nameOf, label, sor
           {last < rows && <Gap rows={rows - last} />}
         </tbody>
       </table>
-      {pages?.filtered === 0 && <p class="empty">No {label.toLowerCase()}{filter.filter ? ' match the filter' : ''}.</p>}
+      {pages?.filtered === 0 && (empty && !filter.filter ? empty : <p class="empty">No {label.toLowerCase()}{filter.filter ? ' match the filter' : ''}.</p>)}
     </>
   )
 }

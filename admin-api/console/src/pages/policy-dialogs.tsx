@@ -1,0 +1,98 @@
+import { useState } from 'preact/hooks'
+import { type Schema, change, useOnce } from '../data/api'
+import { parseSettings, settingLines } from '../format'
+import { Choice, Dialog, Form, Lines, Problem, Row, Text } from '../ui'
+import { type Impact, Removals, isHarmful, makeChange } from './impact'
+import { Reach } from './policy-reach'
+
+export type Policy = Schema<'Policy'>
+
+/** The values of "apply-to" in words. */
+export const TARGETS: Record<string, string> = {
+  queues: 'all queues',
+  classic_queues: 'classic queues',
+  quorum_queues: 'quorum queues',
+  streams: 'streams',
+  exchanges: 'exchanges',
+  all: 'queues and exchanges',
+}
+
+export const kindOf = (isOperator: boolean) => (isOperator ? 'operator policy' : 'policy')
+
+const routeOf = (isOperator: boolean) => (isOperator ? '/quorate/v1/operator-policies/{vhost}/{policy}' : '/quorate/v1/policies/{vhost}/{policy}')
+
+/** Also of lines whose values are not typed yet. */
+const keysIn = (lines: string) => [...lines.matchAll(/^([^=\s]+)[ \t]*=/gm)].map((match) => match[1])
+
+/** Edits a policy. Without one it makes a new one, which never replaces another. */
+export function PolicyEditor({ policy, isOperator, vhosts, onClose }: { policy?: Policy; isOperator: boolean; vhosts: string[]; onClose: () => void }) {
+  const [chosen, setVhost] = useState(policy?.vhost)
+  const vhost = chosen ?? vhosts[0] ?? '/' // The window can open before the list has arrived.
+  const [name, setName] = useState(policy?.name ?? '')
+  const [pattern, setPattern] = useState(policy?.pattern ?? '')
+  const [appliesTo, setAppliesTo] = useState(policy?.['apply-to'] ?? 'queues')
+  const [priority, setPriority] = useState(String(policy?.priority ?? 0))
+  const [settings, setSettings] = useState(settingLines(policy?.definition ?? {}))
+  const [plan, setPlan] = useState<Impact>()
+  const kind = kindOf(isOperator)
+  const put = (isPlan: boolean) => change('put', routeOf(isOperator), {
+    path: { vhost, policy: name },
+    query: { dry_run: isPlan },
+    headers: policy ? undefined : { 'If-None-Match': '*' },
+    body: { pattern, 'apply-to': appliesTo, priority: Number(priority), definition: parseSettings(settings) },
+  })
+  const apply = async () => {
+    await makeChange(`The ${kind} ${name} is saved.`, plan, () => put(false))
+    onClose()
+  }
+  const save = async () => {
+    const impact = await put(true)
+    return isHarmful(impact) ? setPlan(impact) : apply()
+  }
+  const title = policy ? `Edit ${kind} ${policy.name}` : `New ${kind}`
+  const targets = Object.entries(TARGETS).filter(([value]) => !isOperator || value === policy?.['apply-to'] || !['exchanges', 'all'].includes(value))
+  const example = appliesTo === 'exchanges' ? 'alternate-exchange = unrouted' : appliesTo === 'streams' ? 'max-age = 7D' : 'message-ttl = 60000 or max-length = 100000'
+  return plan ? (
+    <Dialog key="question" title={title} onClose={onClose}>
+      <Removals impact={plan} />
+      <Form action={apply} submit="Save and remove the messages" danger onCancel={() => setPlan(undefined)} />
+    </Dialog>
+  ) : (
+    <Dialog title={title} onClose={onClose}>
+      <Form action={save} submit="Save" onCancel={onClose}>
+        {!policy && (
+          <Row>
+            <Text label="Name" value={name} onValue={setName} required />
+            {vhosts.length > 1 && <Choice label="Virtual host" value={vhost} onValue={setVhost} options={vhosts} />}
+          </Row>
+        )}
+        <Text label="Pattern" value={pattern} onValue={setPattern} placeholder="^orders\." hint="A regular expression that is found anywhere in the name." />
+        <Row>
+          <Choice label="Applies to" value={appliesTo} onValue={setAppliesTo} options={targets} />
+          <Text label="Priority" type="number" value={priority} onValue={setPriority} required />
+        </Row>
+        <Lines label="Settings" value={settings} onValue={setSettings} rows={3} hint={`One a line, such as ${example}.`} required />
+        <Reach policy={{ vhost, name, isOperator, pattern, appliesTo, priority: Number(priority), keys: keysIn(settings) }} isDraft />
+      </Form>
+    </Dialog>
+  )
+}
+
+export function PolicyDeletion({ policy, isOperator, onClose }: { policy: Policy; isOperator: boolean; onClose: () => void }) {
+  const { vhost, name, pattern, priority } = policy
+  const kind = kindOf(isOperator)
+  const remove = (isPlan: boolean) => change('delete', routeOf(isOperator), { path: { vhost, policy: name }, query: { dry_run: isPlan } })
+  const { value: plan, error } = useOnce(() => remove(true))
+  const run = async () => {
+    await makeChange(`The ${kind} ${name} is deleted.`, plan, () => remove(false))
+    onClose()
+  }
+  return (
+    <Dialog title={`Delete ${kind} ${name}?`} onClose={onClose}>
+      <Reach policy={{ vhost, name, isOperator, pattern, appliesTo: policy['apply-to'], priority, keys: Object.keys(policy.definition) }} />
+      <Problem error={error} />
+      {isHarmful(plan) ? <Removals impact={plan} /> : plan && <p>Its settings end there, and the next {kind} that matches takes over. This cannot be undone.</p>}
+      {plan ? <Form action={run} submit="Delete" danger onCancel={onClose} /> : !error && <p role="status">Counting messages …</p>}
+    </Dialog>
+  )
+}

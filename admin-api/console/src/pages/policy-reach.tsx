@@ -1,0 +1,57 @@
+import { type Schema, useRead } from '../data/api'
+import { count, plural } from '../format'
+import { Notice, Problem } from '../ui'
+
+/** A policy as far as that decides where it applies. */
+export interface Candidate {
+  vhost: string
+  name: string
+  isOperator: boolean
+  pattern: string
+  appliesTo: string
+  priority: number
+  keys: string[]
+}
+
+const MAX_NAMES = 8
+
+const sentence = (clause: string) => (clause.startsWith('the ') || /^(operator )?policy /.test(clause) ? clause[0].toUpperCase() + clause.slice(1) : clause) + '.'
+
+function Names({ kind, names, all }: { kind: string; names: string[]; all: number }) {
+  const shown = names.slice(0, MAX_NAMES)
+  return (
+    <div>
+      <strong>{plural(all, kind)}</strong>: {shown.map((name, i) => <>{i > 0 && ', '}<bdi>{name || '(default)'}</bdi></>)}
+      {all > shown.length && ` and ${count(all - shown.length)} more`}
+    </div>
+  )
+}
+
+function Targets({ reach, title }: { reach: Schema<'Matches'>; title: string }) {
+  const isIdle = reach.queue_count + reach.exchange_count === 0
+  return (
+    <Notice severity="info" title={isIdle ? `${title} no queue and no exchange.` : title}>
+      {reach.queue_count > 0 && <Names kind="queue" names={reach.queues} all={reach.queue_count} />}
+      {reach.exchange_count > 0 && <Names kind="exchange" names={reach.exchanges} all={reach.exchange_count} />}
+    </Notice>
+  )
+}
+
+/**
+ * The queues and exchanges that have a policy, as the node decides it.
+ *
+ * @param isDraft whether the user is writing the policy, and so should learn what keeps it from other names
+ */
+export function Reach({ policy, isDraft }: { policy: Candidate; isDraft?: boolean }) {
+  const { vhost, name, isOperator, pattern, appliesTo, priority, keys } = policy
+  const query = { name, operator: isOperator, pattern, 'apply-to': appliesTo, priority, keys: keys.join(',') }
+  const { value, error } = useRead('/quorate/v1/policies/{vhost}/matches', { path: { vhost }, query }, { subject: 'reach' })
+  const notes = value && isDraft ? [...value.ties, ...value.passed_over] : []
+  return (
+    <div class="stack" role="group" aria-label="Where it applies" aria-live="polite">
+      <Problem error={error} />
+      {value && <Targets reach={value} title={isDraft ? 'It will apply to' : 'It applies to'} />}
+      {notes.length > 0 && <Notice severity="warning">{notes.map((note) => <div key={note}>{sentence(note)}</div>)}</Notice>}
+    </div>
+  )
+}
