@@ -362,6 +362,20 @@ class TrashTest extends ThreeNodeFixture {
     }
   }
 
+  @Test
+  void aPlanSaysThatAnEmptyQueueWouldNotReturn() throws Exception {
+    quorate.succeed("policy set unkept ^unkept$ trash=false");
+    declare("unkept", null, List.of());
+    declare("wanted", null, List.of("a"));
+    String queues = "quorate/v1/queues/%2F/";
+
+    assertThat(api.get(queues + "unkept/deletion-plan").toString()).contains("a policy turns");
+    assertThat(api.get(queues + "unkept/purge-plan").toString()).contains("\"obstacle\":\"\"");
+    assertThat(api.get(queues + "wanted/deletion-plan").toString())
+        .contains("\"messages\":1", "\"obstacle\":\"\"");
+    assertThat(quorate.succeed("queue delete unkept")).contains("cannot be undone");
+  }
+
   private ApiCalls user(String name, String vhost, String configure, String write, String read)
       throws Exception {
     api.succeed(

@@ -6,9 +6,9 @@ import io.quorate.admin.definitions.CatalogChanges;
 import io.quorate.admin.definitions.UserItem;
 import io.quorate.admin.grpc.Replies.Call;
 import io.quorate.admin.service.Accounts;
-import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.Gathering;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.service.trash.RemovalPlans;
 import io.quorate.admin.service.trash.Undo;
 import io.quorate.admin.v1.AccessServiceGrpc;
 import io.quorate.admin.v1.DeletePermissionsRequest;
@@ -29,14 +29,11 @@ import io.quorate.admin.v1.Vhost;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.DefinitionName;
-import io.quorate.raftqueue.api.catalog.QueueDefinition;
-import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.rights.PasswordHash;
 import io.quorate.raftqueue.api.rights.Permissions;
-import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.pattern.NamePattern;
 import java.util.HashMap;
 import java.util.List;
@@ -48,7 +45,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Lists and changes users, permissions and virtual hosts. */
@@ -386,29 +382,9 @@ final class AccessServiceImpl implements Methods.Service {
   }
 
   private CompletableFuture<DeleteVhostResponse> describe(DeleteVhostRequest request, Call call) {
-    List<QueueDefinition> queues =
-        broker.catalog().queues(request.getName()).stream()
-            .filter(queue -> queue.has(QueueRole.Rule.IS_COUNTED))
-            .toList();
-    DeleteVhostResponse.Builder response =
-        DeleteVhostResponse.newBuilder()
-            .setMissing(broker.catalog().vhost(request.getName()) == null)
-            .setQueues(queues.size());
-    if (!request.getPlan()
-        || queues.size() > services.settings().get(AdminSettings.MAX_PAGE_SIZE)) {
-      return CompletableFuture.completedFuture(response.build());
-    }
-    return services
-        .stats()
-        .of(queues, new Gathering(call.statsMs()))
-        .thenApply(
-            all -> {
-              List<QueueStats> known =
-                  all.stream().flatMap(one -> Stream.ofNullable(one.stats())).toList();
-              if (known.size() == all.size()) {
-                response.setMessages(known.stream().mapToLong(QueueStats::messages).sum());
-              }
-              return withUndo(response, Undo.ofVhostPlan(broker.trash(), all));
-            });
+    RemovalPlans plans = new RemovalPlans(services, new Gathering(call.statsMs()));
+    return request.getPlan()
+        ? plans.ofVhost(request.getName())
+        : CompletableFuture.completedFuture(plans.describeVhost(request.getName()));
   }
 }

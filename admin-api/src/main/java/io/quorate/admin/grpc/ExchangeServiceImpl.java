@@ -5,6 +5,7 @@ import io.quorate.admin.Structs;
 import io.quorate.admin.grpc.Replies.Call;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.service.trash.RemovalPlans;
 import io.quorate.admin.service.trash.Undo;
 import io.quorate.admin.v1.AddBindingRequest;
 import io.quorate.admin.v1.Binding;
@@ -31,7 +32,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiFunction;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Lists and changes exchanges and bindings, by the rights of AMQP. */
@@ -126,7 +126,11 @@ final class ExchangeServiceImpl implements Methods.Service {
     String vhost = Replies.vhost(request.getVhost());
     String name = request.getName();
     VhostOperations operations = operations(call, vhost, request.getPlan());
-    return read(call, vhost, (catalog, vhosts) -> describe(catalog, vhost, name))
+    return read(
+            call,
+            vhost,
+            (catalog, vhosts) ->
+                new RemovalPlans(services, call.gathering()).ofExchange(vhost, name))
         .thenCompose(
             response -> {
               ExchangeDefinition kept =
@@ -141,19 +145,6 @@ final class ExchangeServiceImpl implements Methods.Service {
                               .setUndoObstacle(undo.getObstacle())
                               .build());
             });
-  }
-
-  private static DeleteExchangeResponse describe(Catalog catalog, String vhost, String name) {
-    return DeleteExchangeResponse.newBuilder()
-        .setMissing(catalog.exchange(vhost, name) == null)
-        .setBindings(
-            (int)
-                Stream.concat(
-                        catalog.bindingsFrom(vhost, name).stream(),
-                        catalog.bindingsTo(vhost, name).stream())
-                    .distinct()
-                    .count())
-        .build();
   }
 
   // ---- bindings

@@ -1,6 +1,5 @@
 package io.quorate.admin.grpc;
 
-import io.grpc.Status;
 import io.quorate.admin.Protos;
 import io.quorate.admin.Structs;
 import io.quorate.admin.grpc.Replies.Call;
@@ -13,6 +12,7 @@ import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.SuperStreamChanges;
 import io.quorate.admin.service.flows.Flows;
+import io.quorate.admin.service.trash.RemovalPlans;
 import io.quorate.admin.service.trash.Undo;
 import io.quorate.admin.v1.DeclareQueueRequest;
 import io.quorate.admin.v1.DeclareQueueResponse;
@@ -164,15 +164,7 @@ final class QueueServiceImpl implements Methods.Service {
     QueueDefinition kept = request.getForever() ? null : broker.catalog().queue(vhost, name);
     CompletableFuture<PurgeQueueResponse> purged =
         request.getPlan()
-            ? operations
-                .readableQueue(name)
-                .thenCompose(
-                    queue ->
-                        statsForPlan(queue, call)
-                            .thenApply(
-                                known ->
-                                    purged(
-                                        ready(known), Undo.ofPlan(broker, queue, known.stats()))))
+            ? operations.readableQueue(name).thenCompose(plans(call)::ofPurge)
             : operations
                 .purgeQueue(name, request.getForever())
                 .thenCompose(
@@ -252,39 +244,14 @@ final class QueueServiceImpl implements Methods.Service {
 
   private CompletableFuture<DeleteQueueResponse> planDeletion(
       Optional<QueueDefinition> queue, Call call) {
-    if (queue.isEmpty()) {
-      return CompletableFuture.completedFuture(deleted(Optional.empty(), Undo.NEEDLESS));
-    }
-    return statsForPlan(queue.get(), call)
-        .thenApply(
-            known -> {
-              DeleteQueueResponse.Builder response = DeleteQueueResponse.newBuilder();
-              QueueStats counts = known.stats();
-              response.setUndo(Undo.ofPlan(broker, queue.get(), counts));
-              if (counts != null) {
-                response.setConsumers(counts.consumers()).setMessages(counts.messages());
-              }
-              return response.build();
-            });
+    return queue.isEmpty()
+        ? CompletableFuture.completedFuture(deleted(Optional.empty(), Undo.NEEDLESS))
+        : plans(call).ofDeletion(queue.get());
   }
 
-  private static long ready(QueueStatsCollector.Figures queue) {
-    QueueStats known = queue.stats();
-    if (!queue.queue().queueType().givesMessagesUp()) {
-      throw Status.FAILED_PRECONDITION
-          .withDescription("a stream cannot be purged; use 'quorate stream trim'")
-          .asRuntimeException();
-    }
-    if (known == null) {
-      throw Status.UNAVAILABLE.withDescription(queue.problem()).asRuntimeException();
-    }
-    return known.ready();
-  }
-
-  /** A plan says itself what it does not know, and must not keep anybody from a deletion. */
-  private CompletableFuture<QueueStatsCollector.Figures> statsForPlan(
-      QueueDefinition queue, Call call) {
-    return statsOf(queue, new Gathering(call.statsMs()));
+  /** A plan says itself what it does not know, so its reply is not marked as incomplete. */
+  private RemovalPlans plans(Call call) {
+    return new RemovalPlans(services, new Gathering(call.statsMs()));
   }
 
   private CompletableFuture<QueueStatsCollector.Figures> statsOf(

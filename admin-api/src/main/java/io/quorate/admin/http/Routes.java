@@ -63,6 +63,7 @@ final class Routes {
             new QueueResource(services, history, lists),
             new RepairResource(services),
             new TrashResource(services),
+            new RemovalPlanResource(services),
             new DiagnosisResource(services),
             new SettingResource(services),
             new StreamResource(services),

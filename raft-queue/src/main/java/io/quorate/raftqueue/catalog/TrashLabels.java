@@ -202,16 +202,21 @@ public final class TrashLabels {
         && (user != null || !(queue.autoDelete() || queue.arguments().containsKey("x-expires")));
   }
 
-  /** Why a deleted exchange does not go to the trash; null if it does. */
-  public @Nullable String whyNotKept(ExchangeDefinition exchange) {
+  /** Why the trash takes no deleted definitions at all; null if it does. */
+  public @Nullable String whyDefinitionsNotKept() {
     if (clockMs == null) {
       return "the trash is off";
-    } else if (catalog.membership().level() < Release.LEVEL_5) {
-      return "the trash keeps exchanges only from feature level 5 on";
     }
+    return catalog.membership().level() < Release.LEVEL_5
+        ? "the trash keeps definitions only from feature level 5 on"
+        : null;
+  }
+
+  /** Why a deleted exchange does not go to the trash; null if it does. */
+  public @Nullable String whyNotKept(ExchangeDefinition exchange) {
     return isOff(catalog.policy(exchange), null)
         ? "a policy turns the trash off for this exchange"
-        : null;
+        : whyDefinitionsNotKept();
   }
 
   private static Disposal disposal(Disposal.Cause cause, @Nullable String user) {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /** Tells whether a purge or a deletion can be undone. */
 public final class Undo {
 
-  /** The removal has taken no message, or was meant to be for ever. */
+  /** The removal has taken nothing, or was meant to be for ever. */
   public static final UndoOffer NEEDLESS = UndoOffer.getDefaultInstance();
 
   private Undo() {}
@@ -31,21 +31,32 @@ public final class Undo {
     return UndoOffer.newBuilder().setObstacle(obstacle).build();
   }
 
-  /** What to expect if the messages of a queue are removed. */
-  public static UndoOffer ofPlan(Broker broker, QueueDefinition queue, @Nullable QueueStats stats) {
-    if (stats == null) { // it may have messages
-      String obstacle = broker.trash().whyNotKept(queue);
-      return obstacle == null ? NEEDLESS : impossible(obstacle);
+  private static UndoOffer unless(@Nullable String obstacle) {
+    return obstacle == null ? NEEDLESS : impossible(obstacle);
+  }
+
+  /**
+   * What to expect of a purge or a deletion. The deletion of an empty queue still removes its
+   * arguments and bindings.
+   *
+   * @param stats null if its leader has not replied, so that it may have messages
+   */
+  static UndoOffer ofPlan(
+      Trash trash, QueueDefinition queue, boolean isPurge, @Nullable QueueStats stats) {
+    if (stats != null && stats.messages() > 0) {
+      return foresee(trash, queue, sizeOf(queue, stats));
     }
-    return stats.messages() == 0 ? NEEDLESS : foresee(broker.trash(), queue, sizeOf(queue, stats));
+    boolean isEmpty = stats != null;
+    if (isPurge && isEmpty) {
+      return NEEDLESS;
+    }
+    String obstacle = trash.whyNotKept(queue);
+    return unless(obstacle == null && isEmpty ? trash.whyDefinitionsNotKept() : obstacle);
   }
 
   private static UndoOffer foresee(Trash trash, QueueDefinition queue, Trash.Size size) {
     String obstacle = trash.whyNotKept(queue);
-    if (obstacle == null) {
-      obstacle = trash.whyNoRoom(List.of(size));
-    }
-    return obstacle == null ? NEEDLESS : impossible(obstacle);
+    return unless(obstacle == null ? trash.whyNoRoom(List.of(size)) : obstacle);
   }
 
   /**
@@ -90,7 +101,7 @@ public final class Undo {
     }
     String obstacle = trash.whyNotKept(queue);
     if (obstacle != null) {
-      return completedFuture(ready == 0 ? NEEDLESS : impossible(obstacle));
+      return completedFuture(impossible(obstacle));
     }
     return trash
         .entriesOf(queue, waitMs)
@@ -166,8 +177,8 @@ public final class Undo {
    */
   public record VhostUndo(String entry, List<String> entries, String obstacle) {}
 
-  /** What to expect if a virtual host with these queues is deleted. */
-  public static VhostUndo ofVhostPlan(Trash trash, List<QueueStatsCollector.Figures> queues) {
+  /** Why messages would be lost if a virtual host with these queues were deleted; else empty. */
+  static String whyVhostIsLost(Trash trash, List<QueueStatsCollector.Figures> queues) {
     List<Trash.Size> sizes = new ArrayList<>();
     String obstacle = "";
     for (QueueStatsCollector.Figures one : queues) {
@@ -181,8 +192,7 @@ public final class Undo {
         }
       }
     }
-    return new VhostUndo(
-        "", List.of(), Objects.requireNonNullElse(trash.whyNoRoom(sizes), obstacle));
+    return Objects.requireNonNullElse(trash.whyNoRoom(sizes), obstacle);
   }
 
   /** Finds the entries that the deletion of a virtual host has left. */

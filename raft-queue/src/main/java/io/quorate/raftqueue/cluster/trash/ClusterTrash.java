@@ -348,6 +348,11 @@ public final class ClusterTrash implements Trash, AutoCloseable {
   }
 
   @Override
+  public @Nullable String whyDefinitionsNotKept() {
+    return labels.whyDefinitionsNotKept();
+  }
+
+  @Override
   public SavedQueue decode(ByteString label) {
     try {
       return TrashLabels.decode(TrashLabel.parseFrom(label));

@@ -196,9 +196,14 @@ public final class VhostCommand extends CommandGroup {
   }
 
   private static String warning(DeleteVhostResponse plan, ForeverOption forever) {
-    return forever.isSet || plan.getUndoObstacle().isEmpty()
-        ? forever.warning(UndoOffer.getDefaultInstance())
-        : ", some or all of them for ever, because " + plan.getUndoObstacle();
+    if (forever.isSet) {
+      return forever.warning(UndoOffer.getDefaultInstance());
+    } else if (!plan.getUndoObstacle().isEmpty()) {
+      return ", some or all of them for ever, because " + plan.getUndoObstacle();
+    }
+    return plan.getDefinitionsObstacle().isEmpty()
+        ? ""
+        : ", and its definitions for ever, because " + plan.getDefinitionsObstacle();
   }
 
   private static String contents(DeleteVhostResponse vhost) {

@@ -118,6 +118,9 @@ public interface Trash {
 
   DefinitionEntry.Source definitions();
 
+  /** Why no deleted definition makes an entry; null if they do. */
+  @Nullable String whyDefinitionsNotKept();
+
   /** Why the deletion of this exchange makes no entry; null if it makes one. */
   @Nullable String whyNotKept(ExchangeDefinition exchange);
 
