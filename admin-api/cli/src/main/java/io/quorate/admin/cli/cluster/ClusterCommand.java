@@ -353,7 +353,7 @@ public final class ClusterCommand extends CommandGroup {
               description = "Must be new or empty. Default, or -: the standard output.")
           @Nullable Path file) {
     refuseJson("a PEM file");
-    if (file == null || List.of("-", "/dev/stdout").contains(file.toString())) {
+    if (file == null || PrivateFile.isStandardOutput(file)) {
       PrintWriter out = spec.commandLine().getOut();
       out.print(ClusterKey.create());
       out.flush();

@@ -7,11 +7,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 
 /** Writes a file that only its owner can read, and replaces an existing one at once. */
 public final class PrivateFile {
 
   private PrivateFile() {}
+
+  /** Whether a user who names this file means the output of the command. */
+  public static boolean isStandardOutput(Path file) {
+    return List.of("-", "/dev/stdout").contains(file.toString());
+  }
 
   public static void write(ByteString content, Path file) throws IOException {
     if (Files.exists(file) && !Files.isRegularFile(file)) {

@@ -73,7 +73,7 @@ public final class DefinitionsCommand extends CommandGroup {
     }
     whole.getWarningsList().forEach(root::printNote);
     ByteString exported = whole.getData();
-    if (file == null || List.of("-", "/dev/stdout").contains(file.toString())) {
+    if (file == null || PrivateFile.isStandardOutput(file)) {
       PrintWriter out = spec.commandLine().getOut();
       out.println(exported.toStringUtf8());
       out.flush();
