@@ -24,6 +24,8 @@ export const cluster = {
   join: () => ask('join'),
   /** Tells the harness that the cluster has removed this node. */
   forget: (node) => ask(`forget/${node}`),
+  /** Starts a RabbitMQ, once for a file of tests, and returns its addresses `api` and `amqp`. */
+  rabbitMq: () => ask('rabbitmq'),
   /** Thaws and starts all nodes, and returns when they are ready. */
   heal: () => ask('heal'),
 

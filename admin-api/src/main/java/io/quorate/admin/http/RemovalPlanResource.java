@@ -1,12 +1,14 @@
 package io.quorate.admin.http;
 
 import io.quorate.admin.service.Operation;
+import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.trash.RemovalPlans;
 import io.quorate.admin.v1.DeleteExchangeResponse;
 import io.quorate.admin.v1.DeleteQueueResponse;
 import io.quorate.admin.v1.DeleteVhostResponse;
 import io.quorate.admin.v1.PurgeQueueResponse;
+import io.quorate.raftqueue.api.access.VhostOperations;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -25,15 +27,13 @@ record RemovalPlanResource(Services services) implements Routes.Resource {
         .oneLater(
             PurgeQueueResponse.class,
             call ->
-                call.operations()
-                    .readableQueue(call.path("queue"))
-                    .thenCompose(plans(call)::ofPurge));
+                checks(call).readableQueue(call.path("queue")).thenCompose(plans(call)::ofPurge));
     routes
         .get(queue + "/deletion-plan", Operation.GET_QUEUE, "what a deletion would remove" + UNDONE)
         .oneLater(
             DeleteQueueResponse.class,
             call ->
-                call.operations()
+                checks(call)
                     .deletableQueue(call.path("queue"))
                     .thenApply(
                         found -> found.orElseThrow(() -> HttpError.notFound("queue_not_found")))
@@ -54,10 +54,14 @@ record RemovalPlanResource(Services services) implements Routes.Resource {
 
   private CompletableFuture<DeleteExchangeResponse> planExchange(Call call) {
     String name = call.exchange("exchange");
-    return services
-        .operations(call.user(), call.vhost(), true)
+    return checks(call)
         .deleteExchange(name, false)
         .thenApply(checked -> plans(call).ofExchange(call.vhost(), name));
+  }
+
+  /** These check the rights that the removal needs, and change nothing. */
+  private VhostOperations checks(Call call) {
+    return services.operations(Right.asClient(call.user(), call.vhost()), call.vhost(), true);
   }
 
   private RemovalPlans plans(Call call) {

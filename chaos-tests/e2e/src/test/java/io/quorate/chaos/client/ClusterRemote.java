@@ -6,10 +6,15 @@ import com.google.gson.Gson;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.Requirements;
+import io.quorate.chaos.operate.RabbitMq;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets a test in another language find the nodes of a cluster and cause faults, by requests such as
@@ -20,9 +25,15 @@ final class ClusterRemote implements AutoCloseable {
   private final Cluster cluster;
   private final Map<String, IntConsumer> faults;
   private final HttpServer server;
+  private final Path rabbitMqHome;
+  private volatile @Nullable RabbitMq rabbitMq;
 
-  ClusterRemote(Cluster cluster) throws IOException {
+  /**
+   * @param rabbitMqHome an empty directory, for a test that asks for a RabbitMQ
+   */
+  ClusterRemote(Cluster cluster, Path rabbitMqHome) throws IOException {
     this.cluster = cluster;
+    this.rabbitMqHome = rabbitMqHome;
     faults =
         Map.of(
             "kill", cluster::kill,
@@ -43,7 +54,7 @@ final class ClusterRemote implements AutoCloseable {
     String reply;
     try {
       reply = new Gson().toJson(act(exchange.getRequestURI().getPath().substring(1).split("/", 2)));
-    } catch (RuntimeException | AssertionError e) {
+    } catch (IOException | RuntimeException | AssertionError e) {
       status = 500;
       reply = e.toString();
     }
@@ -53,12 +64,14 @@ final class ClusterRemote implements AutoCloseable {
     }
   }
 
-  private Object act(String[] words) {
+  private Object act(String[] words) throws IOException {
     switch (words[0]) {
       case "node":
         return addresses(Integer.parseInt(words[1]));
       case "join":
         return cluster.join();
+      case "rabbitmq":
+        return startRabbitMq();
       case "heal":
         cluster.heal();
         return true;
@@ -76,8 +89,16 @@ final class ClusterRemote implements AutoCloseable {
         "quorate", cluster.distribution().resolve("bin/quorate").toString());
   }
 
+  private Map<String, String> startRabbitMq() throws IOException {
+    Requirements.check(RabbitMq.obstacle());
+    RabbitMq started = RabbitMq.start(rabbitMqHome);
+    rabbitMq = started;
+    return Map.of("api", "" + started.api(), "amqp", "amqp://127.0.0.1:" + started.amqpPort);
+  }
+
   @Override
   public void close() {
     server.stop(0);
+    Optional.ofNullable(rabbitMq).ifPresent(RabbitMq::close);
   }
 }

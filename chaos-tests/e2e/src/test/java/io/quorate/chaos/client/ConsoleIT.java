@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -60,11 +61,11 @@ class ConsoleIT {
 
   @ParameterizedTest
   @MethodSource("files")
-  void worksInABrowser(String file) throws Exception {
+  void worksInABrowser(String file, @TempDir Path directory) throws Exception {
     Requirements.check(Machine.obstacle("chromium"));
     NpmClient console = NpmClient.install(SOURCES);
     try (Cluster cluster = Cluster.start(ClusterOptions.named("console"));
-        ClusterRemote remote = new ClusterRemote(cluster)) {
+        ClusterRemote remote = new ClusterRemote(cluster, directory)) {
       Command.Result result =
           console
               .program(
