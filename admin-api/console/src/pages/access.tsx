@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks'
 import { type Schema, change, read, useRead } from '../data/api'
 import { bytes, count, ifKnown, plural } from '../format'
 import { Choice, Dialog, Form, Problem, Question, Section, Table, Text } from '../ui'
-import { offerUndo } from './undo'
+import { VhostDeletion } from './removals'
 
 type User = Schema<'User'>
 
@@ -100,21 +100,6 @@ function QuotaEditor({ vhost, onClose }: { vhost: Vhost; onClose: () => void }) 
 
 const quotaText = ({ max_bytes, used_bytes }: Vhost) => (max_bytes === undefined ? 'none' : `${ifKnown(used_bytes, bytes)} of ${bytes(max_bytes)}`)
 
-function VhostDeletion({ vhost, onClose }: { vhost: string; onClose: () => void }) {
-  const queues = useRead('/queues/{vhost}', { path: { vhost }, query: { page: 1, page_size: 1, columns: 'name' } }).value
-  const remove = async () => {
-    const { entry, entries, obstacle } = await change('delete', '/vhosts/{name}', { path: { name: vhost }, query: { 'offer-undo': true } })
-    const text = `Deleted virtual host ${vhost}.${entry ? '' : ' Only its queues with messages can return. If you have an export of its definitions, import it first, so that their bindings return too.'}`
-    offerUndo(text, [entry, ...entries].map((id) => ({ entry: id, obstacle })), entry !== '')
-  }
-  return (
-    <Question title={`Delete virtual host ${vhost}?`} submit="Delete" action={remove} onClose={onClose}>
-      <strong>{queues ? plural(queues.total_count, 'queue') : '…'}</strong> with all messages, exchanges, policies and permissions are removed.
-    </Question>
-  )
-}
-
-/** Users with their permissions in each virtual host. */
 export function Access() {
   const [filter, setFilter] = useState('')
   const users = useRead('/users', { query: { page: 1, page_size: MAX_USERS, name: filter } }, { everyMs: 15_000, subject: 'users' })

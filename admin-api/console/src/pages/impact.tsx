@@ -1,8 +1,8 @@
-import { type Item, type Schema, ApiError, change, forEach, read } from '../data/api'
+import { type Item, type Schema, ApiError, change, read } from '../data/api'
 import { count } from '../format'
 import { Notice } from '../ui'
-import { type Entry, TRASH, restore } from './trash'
-import { offerReversal } from './undo'
+import { type Entry, TRASH } from './trash-entry'
+import { offerUndo } from './undo'
 
 /** A policy as it was before a change. */
 type FormerPolicy = Item<'ChangeImpact', 'former_policies'>
@@ -43,16 +43,15 @@ export async function makeChange(done: string, plan: Impact | undefined, make: (
   }
   const isFilled = (entry: Entry) =>
     impact.removals.some((one) => one.entry === entry.id || (before && one.vhost === entry.vhost && one.queue === entry.queue && one.cause === entry.cause && entry.messages > (before.get(entry.id) ?? 0)))
-  const action = async () => {
+  const run = async () => {
     // the policies come first, because a queue that still has the limit takes no message back
     for (const policy of impact.former_policies) {
       await restorePolicy(policy)
     }
-    const ids = (await entries()).filter((one) => one.state !== 'yielded' && isFilled(one)).map((one) => one.id).reverse()
-    await forEach(ids, (id) => `Entry ${id}`, (id) => restore(id), 1)
-    return ids
+    return (await entries()).filter(isFilled).map((one) => ({ entry: one.id })).reverse()
   }
-  offerReversal({ text: `${done} This will ${impact.text}.`, obstacle: impact.removals.find((one) => one.obstacle)?.obstacle, action })
+  const lost = impact.removals.filter((one) => one.obstacle).map((one) => ({ name: one.queue, obstacle: one.obstacle }))
+  offerUndo(`${done} This will ${impact.text}.`, lost, { reversal: { done: 'The policies are as before.', run } })
 }
 
 export function Removals({ impact }: { impact: Impact }) {

@@ -7,7 +7,7 @@ import { bytes, count, duration, rate, settingText, ifKnown } from '../format'
 import { Messages } from './messages'
 import { Publish } from './publish'
 import { Badge, Button, Chart, Choice, Figure, FigureRow, Form, Loading, Notice, PageHeader, Problem, Question, Section, Table, Tabs, Text, rateRows, rows, toneOf, trend, useRange } from '../ui'
-import { Removal } from './queues'
+import { QueueRemoval } from './removals'
 import { QueueSettings, appliedValue } from './queue-settings'
 import { TimeInQueue } from './time-in-queue'
 import { link, mapLink, query } from '../route'
@@ -196,7 +196,7 @@ export function Queue({ vhost, name, view, me }: { vhost: string; name: string; 
         </>
       )}
       {dialog === 'move' && value && <Move queue={value} onClose={() => close(false)} />}
-      {dialog && dialog !== 'move' && value && <Removal kind={dialog} queues={[value]} onClose={close} />}
+      {dialog && dialog !== 'move' && value && <QueueRemoval kind={dialog} queues={[value]} onClose={close} />}
     </>
   )
 }

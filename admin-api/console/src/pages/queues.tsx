@@ -1,11 +1,11 @@
 import { Layers, Plus } from 'lucide-preact'
 import { useState } from 'preact/hooks'
-import { type Parts, type Queue, type Read, change, forEach, read, useOnce, useVhosts } from '../data/api'
+import { type Parts, type Queue, type Read, read, useVhosts } from '../data/api'
 import { count, duration, plural, rate, ifKnown } from '../format'
-import { Badge, Button, type Column, Dialog, Empty, Form, PageHeader, PagedTable, Problem, SeverityIcon, Spark, rows, toneOf, trend } from '../ui'
+import { Badge, Button, type Column, Empty, Form, PageHeader, PagedTable, SeverityIcon, Spark, rows, toneOf, trend } from '../ui'
 import { link, query, setParameter, useRoute } from '../route'
 import { NewQueue, declareQueue } from './new-queue'
-import { type Removed, offerUndo } from './undo'
+import { QueueRemoval } from './removals'
 
 const SHOWN = 'name,vhost,type,policy,operator_policy,problem,problem_severity,consumers,messages,messages_details,messages_ready,messages_ready_details,messages_unacknowledged,message_stats,state,oldest_message_seconds'
 
@@ -23,8 +23,6 @@ const withCondition = (filter: string, condition: string) => (filter.split(/\s+/
 const keyOf = (queue: Queue) => link(queue.vhost, queue.name)
 
 export const nameOf = (queue: { vhost: string; name: string }) => (queue.vhost === '/' ? queue.name : `${queue.name} in ${queue.vhost}`)
-
-const pathOf = (queue: Queue) => ({ vhost: queue.vhost, queue: queue.name })
 
 /** Of one virtual host, or of all. */
 const readPage = (read: Read, vhost: string, query: Parts<'/queues'>['query'] & { page: number }) => (vhost ? read('/queues/{vhost}', { path: { vhost }, query }) : read('/queues', { query }))
@@ -53,45 +51,6 @@ export function FindQueue() {
     <form class="find" role="search" onSubmit={find}>
       <input type="search" aria-label="Find a queue" placeholder="Find a queue (Ctrl+K)" value={text} onInput={(e) => setText(e.currentTarget.value)} />
     </form>
-  )
-}
-
-/** Says what is removed before it purges or deletes queues. */
-export function Removal({ kind, queues, onClose }: { kind: 'purge' | 'delete'; queues: Queue[]; onClose: (isDone: boolean) => void }) {
-  const isPurge = kind === 'purge'
-  const { value: current, error } = useOnce(async () => {
-    // the list can be some seconds old
-    const found: Queue[] = []
-    await forEach(queues, nameOf, async (queue) => found.push(await read('/queues/{vhost}/{queue}', { path: pathOf(queue) })))
-    return found
-  })
-  const lost = (current ?? []).reduce((sum, queue) => sum + ((isPurge ? queue.messages_ready : queue.messages) ?? 0), 0)
-  const isUnknown = current?.some((queue) => queue.messages === undefined)
-  const consumers = (current ?? []).reduce((sum, queue) => sum + (queue.consumers ?? 0), 0)
-  const run = async () => {
-    const removed: Removed[] = []
-    await forEach(queues, nameOf, async (queue) => removed.push(await change('delete', isPurge ? '/queues/{vhost}/{queue}/contents' : '/queues/{vhost}/{queue}', { path: pathOf(queue), query: { 'offer-undo': true } })))
-    offerUndo(`${isPurge ? 'Purged' : 'Deleted'} ${what}.`, removed)
-    onClose(true)
-  }
-  const what = queues.length === 1 ? `queue ${nameOf(queues[0])}` : plural(queues.length, 'queue')
-  return (
-    <Dialog title={`${isPurge ? 'Purge' : 'Delete'} ${what}?`} onClose={() => onClose(false)}>
-      {queues.length > 1 && <p class="quiet">{queues.slice(0, 10).map(nameOf).join(', ')}{queues.length > 10 && ` and ${count(queues.length - 10)} more`}</p>}
-      <Problem error={error} />
-      {current ? (
-        <>
-          <p>
-            {isUnknown ? <><strong>An unknown number of messages</strong> is removed: a leader did not reply.</> : lost === 0 ? 'No message is lost.' : <><strong>{plural(lost, 'message')}</strong> {lost === 1 ? 'is' : 'are'} removed.</>}
-            {!isPurge && !isUnknown && consumers > 0 && ` ${plural(consumers, 'consumer')} ${consumers === 1 ? 'is' : 'are'} cancelled.`}
-            {isPurge && ' Unacknowledged messages stay.'}
-          </p>
-          <Form action={run} danger submit={isPurge ? `Purge ${isUnknown ? 'all messages' : plural(lost, 'message')}` : `Delete ${plural(queues.length, 'queue')}`} onCancel={() => onClose(false)} />
-        </>
-      ) : (
-        !error && <p>Counting messages …</p>
-      )}
-    </Dialog>
   )
 }
 

@@ -3,10 +3,10 @@ import { change, useRead, useVhosts } from '../data/api'
 import { ExchangeFlows } from './flows'
 import { parseSettings, plural } from '../format'
 import { Publish } from './publish'
-import { Choice, Dialog, Form, Lines, Problem, Question, Section, Table, Text } from '../ui'
+import { Choice, Dialog, Form, Lines, Problem, Section, Table, Text } from '../ui'
 import type { Binding } from './queue'
 import { link, mapLink, setParameter, useRoute } from '../route'
-import { offerUndo } from './undo'
+import { ExchangeDeletion } from './removals'
 
 /** The default exchange, in paths. */
 const DEFAULT = 'amq.default'
@@ -60,10 +60,6 @@ export function Routing() {
       setParameter('exchange', chosen)
     }
   }
-  const remove = async () => {
-    offerUndo(`Deleted exchange ${exchange}.`, [await change('delete', '/exchanges/{vhost}/{exchange}', { path, query: { 'offer-undo': true } })])
-    setParameter('exchange', '')
-  }
   return (
     <>
       <header>
@@ -114,9 +110,7 @@ export function Routing() {
       {vhost && <ExchangeFlows vhost={vhost} name={exchange} />}
       {dialog === 'new' && <NewExchange vhost={vhost} onClose={close} />}
       {dialog === 'delete' && (
-        <Question title={`Delete exchange ${exchange}?`} submit="Delete" action={remove} onClose={close}>
-          {plural(bindings.value?.length ?? 0, 'binding')} of it {bindings.value?.length === 1 ? 'is' : 'are'} removed, and programs can no longer publish there.
-        </Question>
+        <ExchangeDeletion vhost={vhost} exchange={exchange} onClose={(isDone) => { close(); if (isDone) setParameter('exchange', '') }} />
       )}
     </>
   )

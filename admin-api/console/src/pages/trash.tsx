@@ -1,34 +1,29 @@
+import { Trash2 } from 'lucide-preact'
 import { useState } from 'preact/hooks'
-import { type Schema, change, forEach, useRead } from '../data/api'
+import { change, forEach, useRead } from '../data/api'
 import { bytes, count, moment, plural, settingLines } from '../format'
-import { Choice, Dialog, Form, Problem, Question, Table, Text } from '../ui'
-import { link } from '../route'
-
-export type Entry = Schema<'TrashEntry'>
+import { link, setParameter, useRoute } from '../route'
+import { Badge, Button, Choice, Dialog, Empty, Form, Notice, PageHeader, Problem, Question, Table, Text } from '../ui'
+import { type Entry, KINDS, TRASH, restore } from './trash-entry'
 
 /** So many of the definitions in an entry are named. */
 const NAMED = 20
 
-export const TRASH = '/quorate/v1/trash'
-
 const CAUSES: Record<string, string> = { purged: 'Purged', deleted: 'Deleted', expired: 'Expired', auto_deleted: 'Auto-deleted', vhost_deleted: 'Deleted with its virtual host', messages_deleted: 'Messages deleted' }
 
-/** Begins a restore, which waits for that of the entry `after`. Returns a sentence if definitions could not return. */
-export async function restore(id: string, to = '', after = '') {
-  const begun = await change('post', `${TRASH}/{id}/restore`, { path: { id }, body: { to, after } })
+/** Returns a sentence if definitions could not return. */
+async function beginRestore(id: string, to = '', after = '') {
+  const begun = await restore(id, to, after)
   const skipped = begun.bindings_skipped === 0 ? 'A part' : plural(begun.bindings_skipped, 'binding')
   return begun.reasons.length === 0 ? '' : `${skipped} of ${begun.entry.target || begun.entry.name} could not return: ${begun.reasons.join('; ')}.`
 }
 
-/** Restores the entries of one removal. If the first is a virtual host, the others must not return without it. */
-export async function restoreAll(ids: string[], hasVhost: boolean) {
-  const texts = hasVhost ? [await restore(ids[0])] : []
-  // one after another, because the first may create the virtual host and grant the permissions that the others need
-  await forEach(ids.slice(texts.length), (id) => `Entry ${id}`, async (id) => texts.push(await restore(id)), 1)
-  return texts.filter(Boolean)
+/** The messages return only after their virtual host, which grants the permissions that they need. */
+async function restoreVhost(vhost: Entry, messages: Entry[]) {
+  const warnings = [await beginRestore(vhost.id)]
+  await forEach(messages, (one) => one.name, async (one) => warnings.push(await beginRestore(one.id)), 1)
+  return warnings.find(Boolean)
 }
-
-const KINDS: Record<string, string> = { queue: 'queue', exchange: 'exchange', vhost: 'virtual host' }
 
 function Happening({ entry }: { entry: Entry }) {
   const [first, last] = [moment(entry.time_ms / 1000), moment(entry.last_ms / 1000)]
@@ -51,7 +46,7 @@ function State({ entry }: { entry: Entry }) {
     case 'restored':
       return entry.messages > 0 ? <>Restored into {target}</> : <>Restored{entry.target !== entry.name && <> as {target}</>}</>
     default:
-      return <>Removed to make room{note}</>
+      return <><Badge severity="warning">Removed to make room</Badge>{note}</>
   }
 }
 
@@ -77,7 +72,7 @@ function Restoration({ entry, ofQueue, onClose }: { entry: Entry; ofQueue: Entry
   const restoreChosen = async () => {
     const warnings = []
     for (const [at, one] of chosen.entries()) {
-      warnings.push(await restore(one.id, to, chosen[at - 1]?.id))
+      warnings.push(await beginRestore(one.id, to, chosen[at - 1]?.id))
     }
     onClose(warnings.find(Boolean))
   }
@@ -85,7 +80,7 @@ function Restoration({ entry, ofQueue, onClose }: { entry: Entry; ofQueue: Entry
   return (
     <Dialog title={`Restore ${entry.queue}`} onClose={onClose}>
       <p class="quiet">The queue had {bindings ? plural(bindings.length, 'binding') : '…'} and {settings ? `the arguments ${settings}` : 'no arguments'}.</p>
-      {entry.remedy && <p class="warning">The messages were removed because {entry.reason}. {entry.remedy}, and then restore them.</p>}
+      {entry.remedy && <Notice severity="warning">The messages were removed because {entry.reason}. {entry.remedy}, and then restore them.</Notice>}
       {entry.vhost_deleted && <p>Its virtual host was deleted. The users of a new virtual host {entry.vhost} will be able to read the messages.</p>}
       <Form action={restoreChosen} submit={`Restore ${remainingOf(chosen)}`} onCancel={onClose}>
         {scopes.length > 1 && <Choice label="Entries, the oldest first" value={scope} onValue={setScope} options={scopes.map(([key, name, entries]) => [key, `${name}: ${remainingOf(entries)}`])} />}
@@ -101,7 +96,7 @@ function DefinitionRestoration({ entry, all, onClose }: { entry: Entry; all: Ent
   const [to, setTo] = useState('')
   const isVhost = entry.kind === 'vhost'
   const messages = all.filter((one) => isVhost && one.cause === 'vhost_deleted' && one.vhost === entry.vhost && one.time_ms === entry.time_ms && one.remaining > 0)
-  const run = async () => onClose(isVhost ? (await restoreAll([entry, ...messages].map((one) => one.id), true))[0] : await restore(entry.id, to))
+  const run = async () => onClose(await (isVhost ? restoreVhost(entry, messages) : beginRestore(entry.id, to)))
   const settings = settingLines(details?.arguments ?? {}).replaceAll('\n', ', ')
   const contents = details?.contents ?? []
   return (
@@ -129,7 +124,7 @@ function Name({ entry }: { entry: Entry }) {
 /** What purges, deletions and the broker have removed. */
 export function Trash() {
   const trash = useRead(TRASH, {})
-  const [filter, setFilter] = useState('')
+  const filter = useRoute().parameters.get('filter') ?? ''
   const [restored, setRestored] = useState<Entry>()
   const [dropped, setDropped] = useState<Entry>()
   const [warning, setWarning] = useState<string>()
@@ -140,15 +135,17 @@ export function Trash() {
   }
   return (
     <>
-      <header><h1>Trash</h1></header>
-      <Text label="Filter by name" value={filter} onValue={setFilter} />
+      <PageHeader title="Trash" about="What was purged, deleted or removed by the broker waits here, so that you can restore it." />
+      <div class="bar" role="search">
+        <input type="search" aria-label="Filter by name" placeholder="Filter by name" value={filter} onInput={(event) => setParameter('filter', event.currentTarget.value)} />
+      </div>
       <Problem error={trash.error} />
-      {warning && <p class="problem" role="alert">{warning}</p>}
+      {warning && <Notice severity="warning" role="alert">{warning}</Notice>}
       <Table<Entry>
         label="Trash"
-        items={trash.value?.entries.filter((one) => one.name.includes(filter))}
+        items={trash.value?.entries.filter((one) => one.name.toLowerCase().includes(filter.trim().toLowerCase()))}
         keyOf={(one) => one.id}
-        empty={filter ? 'No entries match the filter.' : 'Empty. Deleted queues, exchanges and virtual hosts wait here, with purged messages and those that the broker has had to remove, so that you can restore them.'}
+        empty={filter ? 'No entries match the filter.' : <Empty icon={Trash2} title="The trash is empty">When a queue, an exchange or a virtual host is deleted by mistake, or a queue is purged, come back here to restore it.</Empty>}
         columns={[
           { name: 'Name', cell: (one) => <Name entry={one} /> },
           { name: 'Messages', number: true, wide: true, cell: (one) => count(one.messages) },
@@ -159,8 +156,8 @@ export function Trash() {
             name: '',
             cell: (one) => (one.remaining > 0 || (one.messages === 0 && one.state === 'kept')) && (
               <div class="actions">
-                <button type="button" onClick={() => setRestored(one)}>Restore …<span class="hidden"> {one.name}</span></button>
-                <button type="button" onClick={() => setDropped(one)}>Drop …<span class="hidden"> {one.name}</span></button>
+                <Button onClick={() => setRestored(one)}>Restore …<span class="hidden"> {one.name}</span></Button>
+                <Button onClick={() => setDropped(one)}>Drop …<span class="hidden"> {one.name}</span></Button>
               </div>
             ),
           },
@@ -170,7 +167,7 @@ export function Trash() {
       {restored && restored.messages > 0 && <Restoration entry={restored} ofQueue={keptOfQueue(restored, trash.value?.entries ?? [])} onClose={close} />}
       {dropped && (
         <Question title={`Drop the entry of ${dropped.name}?`} submit="Drop for ever" action={() => change('delete', `${TRASH}/{id}`, { path: { id: dropped.id } })} onClose={close}>
-          This removes <strong>{dropped.messages > 0 ? plural(dropped.remaining, 'message') : `the definitions of the ${KINDS[dropped.kind]}`}</strong> for ever.
+          This removes <strong>{dropped.messages > 0 ? plural(dropped.remaining, 'message') : `the definitions of the ${KINDS[dropped.kind]}`}</strong>.
         </Question>
       )}
     </>

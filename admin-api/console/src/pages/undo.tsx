@@ -1,107 +1,148 @@
 import { useEffect, useState } from 'preact/hooks'
-import { type Schema, useRead } from '../data/api'
+import { type Schema, useLoad } from '../data/api'
 import { count, plural } from '../format'
-import { Form, Problem } from '../ui'
 import { link } from '../route'
-import { TRASH, restoreAll } from './trash'
+import { Button, Form, SeverityIcon, type Tone } from '../ui'
+import { type Entry, KINDS, TRASH, restore } from './trash-entry'
 
-/** The answer to a purge or a deletion: its entry in the trash, or why it has none. */
-export type Removed = Schema<'UndoOffer'>
+/** One thing that a removal has concerned. */
+export interface Removed {
+  /** Without it, the entry gives the name. */
+  name?: string
+  /** Its id in the trash. */
+  entry?: string
+  /** Why it cannot return. */
+  obstacle?: string
+  /** Why it was not removed, or may not have been, as a sentence. */
+  failure?: string
+  /** Finds its entry, if the reply to the removal has named none. */
+  isIn?: (entry: Entry) => boolean
+}
 
 interface Offer {
   text: string
-  ids: string[]
-  /** The first entry is a virtual host. */
-  hasVhost: boolean
-  obstacle?: string
+  items: Removed[]
+  /** The other items must not return without the first. */
+  isFirstNeeded?: boolean
+  /** What Undo does before it restores anything. It returns further items. */
+  reversal?: { done: string; run: () => Promise<Removed[]> }
 }
 
-let show: (offer?: Shown) => void = () => {}
+let show: (offer: Offer) => void = () => {}
 
-/** The offer outlasts the screen that has made it, because a deletion leaves the page of its queue. */
-export function offerUndo(text: string, removed: Removed[], hasVhost = false) {
-  const ids = removed.map((one) => one.entry).filter(Boolean)
-  const obstacle = removed.find((one) => one.obstacle)?.obstacle
-  show(ids.length > 0 || obstacle ? { text, ids, hasVhost, obstacle } : undefined)
-}
+/** The offer outlasts the page that has made it, because a deletion leaves the page of its queue. */
+export const offerUndo = (text: string, items: Removed[], more: Pick<Offer, 'isFirstNeeded' | 'reversal'> = {}) => show({ text, items, ...more })
 
-function Progress({ ids }: { ids: string[] }) {
-  const [isOver, setOver] = useState(false)
-  const { value, error } = useRead(TRASH, {}, { everyMs: !isOver && 1000 })
-  const entries = value?.silent_shards.length === 0 ? value.entries.filter((one) => ids.includes(one.id)) : undefined
-  const hasEnded = entries?.every((one) => one.state !== 'restoring') ?? false
-  useEffect(() => setOver(hasEnded), [hasEnded])
-  const sum = (figure: 'messages' | 'restored') => (entries ?? []).reduce((total, one) => total + one[figure], 0)
-  const messages = sum('messages') > 0 ? ` ${count(sum('restored'))} of ${plural(sum('messages'), 'message')}` : ''
-  const note = entries?.find((one) => one.note)?.note
-  return (
-    <>
-      <span>{entries ? `Restored${messages}${hasEnded ? '.' : ' …'}` : 'Restoring …'}</span>
-      {entries && entries.length < ids.length && <span class="problem">The trash no longer has {count(ids.length - entries.length)} of its entries.</span>}
-      {note && <span class="problem">The rest has not returned, because {note}.</span>}
-      <Problem error={error} />
-    </>
-  )
-}
+type Attempt = Schema<'Restore'> | Error
 
-function Undo({ offer }: { offer: Offer }) {
-  const [warnings, setWarnings] = useState<string[]>()
-  // other entries can push these out at any time, also those of the same selection of queues
-  const trash = useRead(TRASH, warnings || offer.ids.length === 0 ? null : {}, { everyMs: 2000 }).value
-  const yielded = new Map((trash?.entries ?? []).filter((one) => one.state === 'yielded').map((one) => [one.id, one.note] as const))
-  const ids = offer.ids.filter((id) => !yielded.has(id))
-  const obstacle = offer.obstacle ?? offer.ids.map((id) => yielded.get(id)).find(Boolean)
-  const undo = async () => setWarnings(await restoreAll(ids, offer.hasVhost))
-  if (warnings) {
-    return <><Progress ids={offer.ids} />{warnings.length > 0 && <span class="problem">{warnings.slice(0, 3).join(' ')}</span>}</>
-  }
-  return (
-    <>
-      <span>{offer.text}</span>
-      {obstacle && <span class="problem">{ids.length > 0 ? 'A part of this' : 'This'} cannot be undone, because {obstacle}.</span>}
-      {ids.length > 0 && <Form action={undo} submit="Undo" />}
-    </>
-  )
-}
-
-/** The offer for a change of policies. Its action returns the entries whose restore it has begun. */
-interface Reversal {
+interface Line {
+  severity: Tone
   text: string
-  obstacle?: string
-  action: () => Promise<string[]>
 }
 
-let reversals = 0
-
-export const offerReversal = (reversal: Reversal) => show({ ...reversal, number: ++reversals })
-
-function Reverse({ offer }: { offer: Reversal }) {
-  const [ids, setIds] = useState<string[]>()
-  if (ids) {
-    return <><span>The policies are as before.</span>{ids.length > 0 && <Progress ids={ids} />}</>
+/** Undefined while there is nothing to say but that it can return. */
+function describe({ obstacle, failure }: Removed, entry?: Entry, attempt?: Attempt): Line | undefined {
+  if (entry?.state === 'yielded' || (!entry && obstacle)) {
+    return { severity: 'warning', text: `This cannot be undone, because ${entry?.note ?? obstacle}.` }
+  } else if (attempt instanceof Error && entry?.state !== 'restoring' && entry?.state !== 'restored') {
+    return { severity: 'critical', text: `It has not returned: ${attempt.message}` }
+  } else if (!entry) {
+    return failure ? { severity: 'critical', text: failure } : undefined
   }
+  const account = attempt instanceof Error ? undefined : attempt
+  const place = entry.target && entry.target !== entry.name ? ` in queue ${entry.target}` : ''
+  const back = entry.messages > 0
+    ? `${count(entry.restored)} of ${plural(entry.messages, 'message')} ${entry.messages === 1 ? 'is' : 'are'} back${place}`
+    : `The ${KINDS[entry.kind]} is back${place && ` as ${entry.target}`}`
+  const text = back + (account?.bindings ? `, with ${plural(account.bindings, 'binding')}` : '')
+  const gaps = [...account?.reasons ?? [], ...entry.note ? [entry.note] : []]
+  if (entry.state === 'kept' && !account && entry.restored === 0) {
+    return undefined
+  } else if (gaps.length > 0) {
+    return { severity: 'warning', text: `${text}. The rest ${entry.state === 'restoring' ? 'waits' : 'is not'}, because ${gaps.join('; ')}.` }
+  }
+  return entry.state === 'restored' ? { severity: 'ok', text: `${text}.` } : { severity: 'info', text: `${text} so far.` }
+}
+
+const ORDER: Tone[] = ['critical', 'warning', 'info', 'ok']
+
+const MAX_LINES = 200
+
+function Report({ lines }: { lines: (Line & { name?: string })[] }) {
+  const shown = lines.sort((a, b) => ORDER.indexOf(a.severity) - ORDER.indexOf(b.severity)).slice(0, MAX_LINES)
   return (
-    <>
-      <span>{offer.text}</span>
-      {offer.obstacle && <span class="problem">A part of this cannot be undone, because {offer.obstacle}.</span>}
-      <Form action={async () => setIds(await offer.action())} submit="Undo" />
-    </>
+    <ul aria-label="Report" tabIndex={0}>
+      {shown.map(({ severity, name, text }, i) => (
+        <li key={i} data-severity={severity}><SeverityIcon severity={severity} /><span>{name && <><bdi>{name}</bdi>: </>}{text}</span></li>
+      ))}
+      {lines.length > shown.length && <li class="quiet">and {count(lines.length - shown.length)} more</li>}
+    </ul>
   )
 }
 
-type Shown = Offer | (Reversal & { number: number })
+/** The trash says what has come back, so a restore by another way, or an entry that yields, shows here too. */
+function Undo({ offer, number, onClose }: { offer: Offer; number: number; onClose: () => void }) {
+  const [further, setFurther] = useState<Removed[]>()
+  const [attempts, setAttempts] = useState(new Map<Removed, Attempt>())
+  const [everyMs, setEveryMs] = useState<number | false>(2000)
+  const trash = useLoad(['undo', number], async (read, last?: Map<string, Entry>) => {
+    const { entries, silent_shards: silent } = await read(TRASH, {})
+    // While a shard elects its leader, its entries are missing.
+    return new Map([...silent.length > 0 ? last ?? [] : [], ...entries.map((entry) => [entry.id, entry] as const)])
+  }, { everyMs }).value
 
-/** Offers to undo the last removal, on every screen, until it is dismissed. */
-export function UndoBar() {
-  const [offer, setOffer] = useState<Shown>()
-  useEffect(() => {
-    show = setOffer
-  }, [])
-  return offer ? (
+  const follow = (item: Removed) => {
+    const attempt = attempts.get(item)
+    const begun = attempt instanceof Error ? undefined : attempt?.entry
+    const id = begun?.id ?? item.entry
+    const listed = id ? trash?.get(id) : item.isIn && [...trash?.values() ?? []].find(item.isIn)
+    // The list can be older than the reply to the restore.
+    const entry = begun?.state === 'restored' ? begun : listed ?? begun
+    const canReturn = entry ? entry.state === 'kept' : Boolean(id)
+    return { item, entry, id: canReturn ? entry?.id ?? id : undefined, line: describe(item, entry, attempt) }
+  }
+  const rows = [...offer.items, ...further ?? []].map(follow)
+  const isOver = rows.every(({ item, entry, id }) => !id && entry?.state !== 'restoring' && (entry || !item.isIn))
+  useEffect(() => setEveryMs(!isOver && 2000), [isOver])
+
+  const reversal = further ? undefined : offer.reversal
+  const undo = async () => {
+    const found = await reversal?.run()
+    if (found) {
+      setFurther(found)
+    }
+    // They return one after another, because the first may create the virtual host and grant the permissions that the others need.
+    for (const { item, id } of [...rows, ...found?.map(follow) ?? []]) {
+      const attempt = id && await restore(id).catch((error: Error) => error)
+      if (attempt) {
+        setAttempts((old) => new Map(old).set(item, attempt))
+      }
+      if (attempt instanceof Error && offer.isFirstNeeded && item === offer.items[0]) {
+        return
+      }
+    }
+  }
+  const lines = rows.flatMap(({ item, entry, line }) => (line ? [{ ...line, name: item.name ?? entry?.name }] : []))
+  const whole = lines.filter((line) => line.severity === 'ok').length
+  const removed = rows.filter(({ item, entry }) => entry ?? (item.entry || item.obstacle)).length
+  return (
     <div class="bar undo" role="group" aria-label="Last removal" aria-live="polite">
-      {'action' in offer ? <Reverse key={offer.number} offer={offer} /> : <Undo key={offer.ids.join()} offer={offer} />}
+      <strong>{further ? offer.reversal!.done : attempts.size > 0 || whole > 0 ? `Restored ${count(whole)} of ${count(removed)} in full.` : offer.text}</strong>
+      {(reversal || rows.some((row) => row.id)) && <Form action={undo} submit="Undo" />}
       <a href={link('trash')}>Open the trash</a>
-      <button type="button" onClick={() => setOffer(undefined)}>Dismiss</button>
+      <Button onClick={onClose}>Dismiss</Button>
+      {lines.length > 0 && <Report lines={lines} />}
     </div>
-  ) : null
+  )
+}
+
+let offers = 0
+
+/** Offers to undo the last removal, on every page, until it is dismissed. */
+export function UndoBar() {
+  const [last, setLast] = useState<{ offer: Offer; number: number }>()
+  useEffect(() => {
+    show = (offer) => setLast({ offer, number: ++offers })
+  }, [])
+  return last ? <Undo key={last.number} {...last} onClose={() => setLast(undefined)} /> : null
 }

@@ -2,6 +2,7 @@ import { X } from 'lucide-preact'
 import type { ComponentChildren } from 'preact'
 import { useId, useLayoutEffect, useRef } from 'preact/hooks'
 import { Form } from './forms'
+import { Notice } from './status'
 
 /** A window above the page. The browser keeps the focus in it, closes it with Escape, and gives the focus back. */
 export function Dialog({ title, isLarge, onClose, children }: { title: string; isLarge?: boolean; onClose: () => void; children: ComponentChildren }) {
@@ -22,7 +23,12 @@ export function Dialog({ title, isLarge, onClose, children }: { title: string; i
   )
 }
 
-/** A question before something is lost. */
+/** Says before a step that it has no way back, or that a part of it has none. */
+export const Irreversible = ({ part, reason }: { part?: string; reason?: string }) => (
+  <Notice severity="warning">This cannot be undone{part && <> for <bdi>{part}</bdi></>}{reason && `, because ${reason}`}.</Notice>
+)
+
+/** A question before something is lost for good. */
 export function Question({ title, submit, action, onClose, children }: {
   title: string
   submit: string
@@ -37,6 +43,7 @@ export function Question({ title, submit, action, onClose, children }: {
   return (
     <Dialog title={title} onClose={onClose}>
       <p>{children}</p>
+      <Irreversible />
       <Form action={run} submit={submit} danger onCancel={onClose} />
     </Dialog>
   )
