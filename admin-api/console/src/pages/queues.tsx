@@ -146,7 +146,7 @@ export function Queues() {
       {counts?.[0] === 0 && isName(filter.text) && (
         <Form action={() => declareQueue(newVhost, filter.text)} submit={`Declare queue ${filter.text}`} />
       )}
-      {(dialog === 'purge' || dialog === 'delete') && <Removal kind={dialog} queues={[...selection.values()]} onClose={close} />}
+      {(dialog === 'purge' || dialog === 'delete') && <QueueRemoval kind={dialog} queues={[...selection.values()]} onClose={close} />}
       {dialog === 'new' && <NewQueue inVhost={newVhost} suggested={isName(filter.text) ? filter.text : ''} onClose={() => close(false)} />}
     </>
   )
