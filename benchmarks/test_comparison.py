@@ -7,6 +7,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 import unittest
 import zlib
 from html.parser import HTMLParser
@@ -16,7 +17,7 @@ from unittest import mock
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 
-from comparison import generator, goals, jetstream, options, page, paired, paired_release, paired_works, ratios, releases, summary, table  # noqa: E402
+from comparison import generator, goals, jetstream, options, page, paired, paired_release, paired_works, ratios, releases, stock, summary, table  # noqa: E402
 from comparison.amqp import frame, short, table as field_table  # noqa: E402
 from comparison.perftest import Interval, parse_line, summarize  # noqa: E402
 from comparison.processes import CpuSample, Failure, cpu_sample, spawn  # noqa: E402
@@ -244,13 +245,13 @@ class Paired(unittest.TestCase):
     def test_a_backlog_is_filled_in_parts_and_must_come_out_whole(self):
         broker = mock.Mock(nodes=3, port=int, numbers=lambda: (1, 2, 3), leader_of_new=lambda _: 1, pids=list, resident=lambda: {"rss_mib": 7})
         turns = paired.Turns([broker], Path(), options.parse(["--paired", "--backlog", "10"]))
-        counts, sample = {"seconds": 2, "client_s": 0, "confirmed": 3, "received": 10}, CpuSample(0, 0, 0, 0)
+        counts, sample = {"seconds": 2, "client_s": 0, "confirmed": 3, "received": 3}, CpuSample(0, 0, 0, 0)
         with mock.patch.object(generator, "run", return_value=(counts, sample, sample)) as run, mock.patch("os.sync"), mock.patch("time.sleep"):
             last = turns.measure(paired_works.named("backlog"))["rounds"][-1][broker.name]
-            self.assertEqual([" ".join(call.args[1][-2:]) for call in run.call_args_list], ["-C 2", "-C 2", "-C 3", "-C 3", "-D 10"])
-            self.assertEqual((last["rss_mib"], last["fill_rate"], last["drain_rate"]), (7, 1.5, 5))
-            counts["received"] = 9
-            with self.assertRaisesRegex(Failure, "expected 10 received messages, got 9"):
+            self.assertEqual([" ".join(call.args[1][-2:]) for call in run.call_args_list], ["-C 2", "-C 2", "-C 3", "-C 3", "-D 2", "-D 2", "-D 2", "-D 1"])
+            self.assertEqual((last["rss_mib"], last["fill_rate"], last["drain_rate"]), (7, 1.5, 1.5))
+            counts["received"] = 1
+            with self.assertRaisesRegex(Failure, "expected 2 received messages, got 1"):
                 turns.measure(paired_works.named("backlog"))
 
     def test_six_rounds_have_every_order(self):
@@ -510,6 +511,31 @@ class Generator(unittest.TestCase):
         for message, answer in refusals.items():
             with self.assertRaisesRegex(Failure, message):
                 self.publish(ScriptedBroker({4: answer}))
+
+    def with_ledger(self, states, arguments):
+        """Publishes to a broker that relays each message once. Returns the counts and the states in the ledger."""
+        with tempfile.NamedTemporaryFile() as ledger:
+            Path(ledger.name).write_bytes(states)
+            words = f"-p {self.relay_cluster({}).port(1)} -u q -z 20 -L {ledger.name} {arguments}".split()
+            return generator.run(self.program, words, [])[0], Path(ledger.name).read_bytes()
+
+    def test_the_ledger_shows_which_messages_have_arrived(self):
+        counts, states = self.with_ledger(bytes(5), "-C 4")
+        self.assertEqual((counts["received"], list(states)), (4, [2, 2, 2, 2, 0]))
+        with self.assertRaisesRegex(Failure, "expected a number below 2, got 2"):
+            self.with_ledger(bytes(2), "-C 3")
+
+    def test_a_message_that_is_not_acked_is_missing(self):
+        _, states = self.with_ledger(bytes(4), "-C 4 -D 4 -O reject -K 2")
+        with tempfile.TemporaryDirectory() as directory:
+            backlog = stock.Stock(stock.Rig(mock.Mock(directory=Path(directory)), self.program, False), "q", 4)
+            backlog.ledger.write_bytes(states)
+            with self.assertRaisesRegex(Failure, "4 of 4 messages have not arrived"):
+                backlog.check_arrived()
+
+    def test_an_early_message_has_a_negative_latency(self):
+        counts, _ = self.with_ledger(bytes(3), f"-C 3 -M delay -T {time.monotonic() * 1e6 + 1e9:.0f}")
+        self.assertLess(counts["consumer_max_us"], -9e8)
 
     def test_an_invalid_option_is_an_error(self):
         with self.assertRaisesRegex(Failure, "invalid -s: expected a number from 8 to 1048576, got '7'"):

@@ -128,29 +128,35 @@ class Turns:
         return generator.run(self.program, words, broker.pids())
 
     def _backlog(self, work: Work) -> list[Round]:
-        """The queues are filled in alternating parts, so that all rest for about as long. Each is drained at once, since a consumer that leaves
-        returns messages."""
+        """The queues are filled and drained in alternating parts, so that all rest for about as long. A consumer can take more than its part,
+        because it acks all that it has received."""
         total = self.options.backlog
         parts = [count for number in range(FILL_ROUNDS) if (count := (total + number) // FILL_ROUNDS)]
         rounds: list[Round] = []
         for number, count in enumerate(parts):
-            rounds.append({broker.name: self._move(broker, work, count, FILL_RATE) for broker in order(self.brokers, number)})
+            rounds.append({broker.name: self._move(broker, work, count, FILL_RATE)[0] for broker in order(self.brokers, number)})
         time.sleep(self.options.rest)
         for broker in self.brokers:
             rounds[-1][broker.name].update(broker.resident())
-        for broker in self.brokers:
-            rounds[-1][broker.name][DRAIN_RATE] = self._move(broker, work, total, DRAIN_RATE)[DRAIN_RATE]
+        left = dict.fromkeys(self.brokers, total)
+        for number, figures in enumerate(rounds):
+            if min(left.values()) < len(rounds) - number:
+                break
+            for broker in order(self.brokers, number):
+                drained, count = self._move(broker, work, left[broker] // (len(rounds) - number), DRAIN_RATE)
+                figures[broker.name][DRAIN_RATE] = drained[DRAIN_RATE]
+                left[broker] -= count
         return rounds
 
-    def _move(self, broker: Broker, work: Work, count: int, key: str) -> Figures:
-        """Publishes or consumes that many messages."""
+    def _move(self, broker: Broker, work: Work, count: int, key: str) -> tuple[Figures, int]:
+        """Publishes or consumes at least that many messages. Also returns how many they were."""
         counter, more = ("confirmed", f"-y 0 -C {count}") if key == FILL_RATE else ("received", f"-x 0 -D {count}")
         self._settle()
         counts, before, after = self._load(broker, work, _leader(broker, work), 0, 60 + count / SLOWEST_BACKLOG, more)
         if counts[counter] < count:
             raise Failure(f"{broker.title}: expected {count} {counter} messages, got {counts[counter]} in {counts['seconds']:.0f} s")
-        figures = generator.summarize({**counts, "confirmed": count}, before, after, has_consumer=False)
-        return {key: figures[RATE], "other_cores": figures["other_cores"]}
+        figures = generator.summarize({**counts, "confirmed": counts[counter]}, before, after, has_consumer=False)
+        return {key: figures[RATE], "other_cores": figures["other_cores"]}, int(counts[counter])
 
     def _settle(self) -> None:
         """Gives the writes and the compilers of the last turn up to half a second, since they would slow down another cluster."""
