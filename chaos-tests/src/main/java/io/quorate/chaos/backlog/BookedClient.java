@@ -9,6 +9,7 @@ import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.Envelope;
 import com.rabbitmq.client.MessageProperties;
 import com.rabbitmq.client.ShutdownSignalException;
+import com.rabbitmq.client.SocketConfigurator;
 import io.quorate.chaos.backlog.judge.QueueBook;
 import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Cluster;
@@ -53,6 +54,15 @@ final class BookedClient implements AutoCloseable {
   private volatile boolean hasLeftAtAlarm;
 
   BookedClient(Cluster cluster, int node) throws IOException, TimeoutException {
+    connection = connect(cluster, node, socket::complete);
+    channel = connection.createChannel();
+    channel.confirmSelect();
+    channel.basicQos(2 * BATCH);
+  }
+
+  /** Opens a connection that does not recover by itself, and passes its socket. */
+  static Connection connect(Cluster cluster, int node, SocketConfigurator onSocket)
+      throws IOException, TimeoutException {
     ConnectionFactory factory = new ConnectionFactory();
     factory.setHost(cluster.host(node));
     factory.setPort(cluster.amqpPort(node));
@@ -60,11 +70,8 @@ final class BookedClient implements AutoCloseable {
     factory.setHandshakeTimeout((int) PATIENCE.toMillis());
     factory.setChannelRpcTimeout((int) PATIENCE.toMillis());
     factory.setThreadFactory(Daemons::thread);
-    factory.setSocketConfigurator(factory.getSocketConfigurator().andThen(socket::complete));
-    connection = factory.newConnection();
-    channel = connection.createChannel();
-    channel.confirmSelect();
-    channel.basicQos(2 * BATCH);
+    factory.setSocketConfigurator(factory.getSocketConfigurator().andThen(onSocket));
+    return factory.newConnection();
   }
 
   void declare(String exchange, QueueBook queue) throws IOException {
@@ -102,7 +109,7 @@ final class BookedClient implements AutoCloseable {
     try {
       for (int number = first; number < first + BATCH; number++) {
         channel.basicPublish(
-            exchange, "", MessageProperties.MINIMAL_PERSISTENT_BASIC, body(number));
+            exchange, "", MessageProperties.MINIMAL_PERSISTENT_BASIC, body(number, BODY_BYTES));
       }
       channel.waitForConfirmsOrDie();
       queues.forEach(queue -> queue.onConfirmed(BATCH));
@@ -154,9 +161,8 @@ final class BookedClient implements AutoCloseable {
     List<Delivery> taken = new ArrayList<>();
     deliveries.drainTo(taken);
     for (Delivery delivery : taken) {
-      byte[] body = delivery.getBody();
-      int number = body.length == BODY_BYTES ? ByteBuffer.wrap(body).getInt() : -1;
-      if (number >= 0 && Arrays.equals(body, body(number))) {
+      int number = numberOf(delivery.getBody(), BODY_BYTES);
+      if (number >= 0) {
         queue.onDelivered(number, delivery.getEnvelope().isRedeliver());
       } else {
         queue.onDamaged();
@@ -178,10 +184,16 @@ final class BookedClient implements AutoCloseable {
     }
   }
 
-  private static byte[] body(int number) {
-    return ByteBuffer.allocate(BODY_BYTES)
+  /** Returns -1 for a damaged body. */
+  static int numberOf(byte[] body, int bytes) {
+    int number = body.length == bytes ? ByteBuffer.wrap(body).getInt() : -1;
+    return number >= 0 && Arrays.equals(body, body(number, bytes)) ? number : -1;
+  }
+
+  static byte[] body(int number, int bytes) {
+    return ByteBuffer.allocate(bytes)
         .putInt(number)
-        .put(NOISE, number % BODY_BYTES, BODY_BYTES - Integer.BYTES)
+        .put(NOISE, number % BODY_BYTES, bytes - Integer.BYTES)
         .array();
   }
 

@@ -1,6 +1,5 @@
 package io.quorate.chaos.backlog;
 
-import com.rabbitmq.client.ShutdownSignalException;
 import io.quorate.admin.v1.TrashEntry;
 import io.quorate.chaos.backlog.Incident.Absence;
 import io.quorate.chaos.backlog.Incident.Kind;
@@ -68,31 +67,23 @@ public final class IncidentPlayer {
   /** Returns whether the incident was played to its end. If not, the evidence says why. */
   public boolean play() {
     log.accept(name + ": " + incident);
-    try {
-      growBacklog();
-      shrinkDisks();
-      if (incident.kind() != Kind.ABSENT_NODE) {
-        fillDisks();
-      }
-      List<Integer> absent = takeNodeAway();
-      if (incident.kind() == Kind.ABSENT_NODE) {
-        passOtherMessages();
-      }
-      watchRecovery(name + " (" + incident.kind() + ")", absent, applyRemedies());
-      drainCopyOfNode();
-      releaseDisks();
-      return true;
-    } catch (IOException | TimeoutException | ShutdownSignalException | AdminException e) {
-      evidence
-          .failures()
-          .add("a request has failed in %s: %s, caused by %s".formatted(name, e, e.getCause()));
-    } catch (AssertionError e) {
-      evidence.doubts().add(name + " has stopped: " + e.getMessage());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      evidence.doubts().add(name + " was interrupted");
+    return Attempt.run(evidence, name, this::playSteps);
+  }
+
+  private void playSteps()
+      throws IOException, TimeoutException, InterruptedException, AdminException {
+    growBacklog();
+    shrinkDisks();
+    if (incident.kind() != Kind.ABSENT_NODE) {
+      fillDisks();
     }
-    return false;
+    List<Integer> absent = takeNodeAway();
+    if (incident.kind() == Kind.ABSENT_NODE) {
+      passOtherMessages();
+    }
+    watchRecovery(name + " (" + incident.kind() + ")", absent, applyRemedies());
+    drainCopyOfNode();
+    releaseDisks();
   }
 
   private BookedClient connect() throws IOException, TimeoutException {

@@ -2,6 +2,8 @@ package io.quorate.chaos.run;
 
 import io.quorate.chaos.backlog.Incident;
 import io.quorate.chaos.backlog.IncidentPlayer;
+import io.quorate.chaos.backlog.Reordering;
+import io.quorate.chaos.backlog.ReorderingPlayer;
 import io.quorate.chaos.backlog.judge.BacklogJudge;
 import io.quorate.chaos.backlog.judge.Evidence;
 import io.quorate.chaos.cluster.Capability;
@@ -21,13 +23,18 @@ import java.util.Set;
 record BacklogRun(long seed, List<Incident> incidents, String mutant) {
   static final String NAME = "backlog";
   static final String DESCRIPTION =
-      "drawn incidents with stopped consumers and small disks; health and space must return";
+      "drawn incidents with stopped consumers, small disks and other orders; health and space must return";
   static final Duration USUAL_TIME = Duration.ofMinutes(2);
 
   /** Draws one incident for each minute that has begun. */
   static BacklogRun draw(long seed, Duration time, String mutant) {
     return new BacklogRun(
         seed, Incident.draw(seed, (int) time.minusMillis(1).toMinutes() + 1), mutant);
+  }
+
+  /** Two follow for each incident, so that a run of the usual time has all their kinds. */
+  List<Reordering> reorderings() {
+    return Reordering.draw(seed, 2 * incidents.size());
   }
 
   /** The command that draws the same incidents again. */
@@ -57,18 +64,30 @@ record BacklogRun(long seed, List<Incident> incidents, String mutant) {
       FaultLog log = new FaultLog(folder, history, true);
       log.say("the cluster of " + Repository.distribution() + " is ready for " + command());
       try {
-        for (int i = 0; i < incidents.size(); i++) {
-          String name = "incident-" + (i + 1);
-          if (!new IncidentPlayer(cluster, evidence, log::say, name, incidents.get(i)).play()) {
-            break;
-          }
-        }
+        play(cluster, evidence, log);
         evidence.write(folder);
       } finally {
         cluster.copyLogs(folder.resolve("logs"));
       }
     }
     return judge(folder);
+  }
+
+  /** Ends at the first incident that cannot be played to its end. */
+  private void play(Cluster cluster, Evidence evidence, FaultLog log) {
+    for (int i = 0; i < incidents.size(); i++) {
+      String name = "incident-" + (i + 1);
+      if (!new IncidentPlayer(cluster, evidence, log::say, name, incidents.get(i)).play()) {
+        return;
+      }
+    }
+    List<Reordering> reorderings = reorderings();
+    for (int i = 0; i < reorderings.size(); i++) {
+      String name = "reordering-" + (i + 1);
+      if (!new ReorderingPlayer(cluster, evidence, log::say, name, reorderings.get(i)).play()) {
+        return;
+      }
+    }
   }
 
   /** Judges a run by its folder alone. */

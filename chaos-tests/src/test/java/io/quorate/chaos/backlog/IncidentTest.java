@@ -23,6 +23,15 @@ class IncidentTest {
   }
 
   @Test
+  void fourReorderingsOfAnySeedHaveEachKindAndALongerRunBeginsWithThem() {
+    for (int seed = 0; seed < 4; seed++) {
+      assertThat(Reordering.draw(seed, 6).subList(0, 4)).isEqualTo(Reordering.draw(seed, 4));
+      assertThat(Reordering.draw(seed, 4)).map(Reordering::kind).contains(Reordering.Kind.values());
+    }
+    assertThat(Reordering.draw(1, 20)).map(Reordering::isLeaderKilled).contains(true, false);
+  }
+
+  @Test
   void aFewSeedsHaveEachFeature() {
     assertThat(DRAWN).map(Incident::absence).contains(Absence.values());
     assertThat(DRAWN).map(Incident::mistake).contains(Incident.Mistake.values());

@@ -7,7 +7,10 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** Demands that no confirmed message is lost, and that health and space return in time. */
+/**
+ * Demands that no confirmed message is lost, early or out of order, and that health and space
+ * return in time.
+ */
 public final class BacklogJudge {
   private final List<String> violations;
   private final List<String> doubts;
@@ -16,6 +19,7 @@ public final class BacklogJudge {
     violations = new ArrayList<>(evidence.failures());
     doubts = new ArrayList<>(evidence.doubts());
     evidence.queues().forEach(this::checkQueue);
+    evidence.orders().forEach(this::checkOrder);
     evidence.recoveries().forEach(recovery -> violations.addAll(recovery.violations()));
     if (evidence.queues().isEmpty() || evidence.recoveries().isEmpty()) {
       doubts.add("the run has no complete incident");
@@ -39,18 +43,33 @@ public final class BacklogJudge {
           "%s: messages were lost before the purge: expected it to count %d, got %d"
               .formatted(queue.name, queue.purged.size(), queue.purgeCount));
     }
-    report(queue, "were never published", queue.delivered.tailSet(queue.sent).stream());
+    report(queue.name, "were never published", queue.delivered.tailSet(queue.sent).stream());
     report(
-        queue, "came after their purge", queue.purged.stream().filter(queue.delivered::contains));
+        queue.name,
+        "came after their purge",
+        queue.purged.stream().filter(queue.delivered::contains));
     if (queue.isDrained && !queue.confirmed.isEmpty()) {
-      report(queue, "are lost", findLost(queue));
+      report(queue.name, "are lost", findLost(queue));
       report(
-          queue,
+          queue.name,
           "were not restored",
           queue.confirmed.headSet(queue.restored).stream()
               .filter(number -> !queue.delivered.contains(number)));
     } else {
       doubts.add(queue.name + " was not filled and drained");
+    }
+  }
+
+  private void checkOrder(OrderBook book) {
+    OrderRules rules = new OrderRules(book);
+    report(book.name, "are damaged or were never published", rules.findUnknown());
+    report(book.name, "came too early", rules.findEarly());
+    report(book.name, "came out of order", rules.findOvertaking());
+    report(book.name, "came again without the flag redelivered", rules.findRepeatedWithoutFlag());
+    if (book.isDrained && !book.confirmedMs.isEmpty()) {
+      report(book.name, "are lost", rules.findLost());
+    } else {
+      doubts.add(book.name + " was not filled and drained");
     }
   }
 
@@ -66,12 +85,12 @@ public final class BacklogJudge {
         .filter(number -> !queue.delivered.contains(number) && !queue.purged.contains(number));
   }
 
-  private void report(QueueBook queue, String what, Stream<Integer> messages) {
+  private void report(String queue, String what, Stream<Integer> messages) {
     List<Integer> numbers = messages.toList();
     if (!numbers.isEmpty()) {
       violations.add(
           "%s: %d messages %s, the first is %d"
-              .formatted(queue.name, numbers.size(), what, numbers.get(0)));
+              .formatted(queue, numbers.size(), what, numbers.get(0)));
     }
   }
 

@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * All that a run has seen.
@@ -14,13 +15,27 @@ import java.util.List;
  * @param doubts what the run set out to do and did not achieve
  */
 public record Evidence(
-    List<QueueBook> queues, List<Recovery> recoveries, List<String> failures, List<String> doubts) {
+    List<QueueBook> queues,
+    List<OrderBook> orders,
+    List<Recovery> recoveries,
+    List<String> failures,
+    List<String> doubts) {
 
   /** The file's name in a run's folder. */
   public static final String FILE = "backlog.json";
 
+  /** The evidence of a run from an earlier release lacks the orders. */
+  public Evidence {
+    orders = Objects.requireNonNullElse(orders, List.of());
+  }
+
   public Evidence() {
-    this(new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    this(
+        new ArrayList<>(),
+        new ArrayList<>(),
+        new ArrayList<>(),
+        new ArrayList<>(),
+        new ArrayList<>());
   }
 
   public QueueBook addQueue(String name) {
