@@ -134,6 +134,8 @@ tests:
       - {series: 'quorate_queue_problem{job="healthy", instance="a", vhost="/", queue="once", kind="consumer_timeout"}', values: _x115 1x5}
       - {series: 'quorate_queue_problem{job="hanging", instance="a", vhost="/", queue="orders", kind="consumer_timeout"}', values: 1x120}
       - {series: 'quorate_queue_problem{job="letters", instance="a", vhost="/", queue="orders", kind="dead_letters_wait"}', values: 1x120}
+      - {series: 'quorate_queue_problem{job="late", instance="a", vhost="/", queue="orders", kind="late"}', values: 1x120}
+      - {series: 'quorate_queue_problem{job="healthy", instance="a", vhost="/", queue="batch", kind="late"}', values: _x117 1x3}
       - {series: 'quorate_queue_problem{job="old", instance="a", vhost="/", queue="orders", kind="old_messages"}', values: 1x120}
       - {series: 'quorate_shard_messages_left_total{job="poison", instance="a", shard="0", reason="delivery_limit"}', values: 0x115 1x4}
       - {series: 'quorate_messages_dropped_total{job="unconfirmed", instance="a", reason="queue-refused"}', values: 0x115 1x4}
@@ -150,6 +152,7 @@ tests:
           - {labels: '{job="hanging", alertname="QuorateConsumersHang"}', value: 1}
           - {labels: '{job="letters", alertname="QuorateDeadLettersWait"}', value: 1}
           - {labels: '{job="old", alertname="QuorateOldMessages"}', value: 1}
+          - {labels: '{job="late", alertname="QuorateQueueLate"}', value: 1}
           - {labels: '{job="poison", alertname="QuorateMessagesDropped"}', value: 1}
           - {labels: '{job="unconfirmed", alertname="QuorateMessagesDropped"}', value: 1}
           - {labels: '{job="full", alertname="QuorateQueueLosesMessages"}', value: 1}
@@ -172,6 +175,7 @@ tests:
       - {series: 'quorate_troubled_queues_ready{job="slow", instance="a", kind="growing"}', values: 2000+100x40}
       - {series: 'quorate_troubled_queues{job="hanging", instance="a", kind="consumer_timeout"}', values: 1x40}
       - {series: 'quorate_troubled_queues{job="letters", instance="a", kind="dead_letters_wait"}', values: 1x40}
+      - {series: 'quorate_troubled_queues{job="late", instance="a", kind="late"}', values: 1x40}
       - {series: 'quorate_troubled_queues{job="old", instance="a", kind="old_messages"}', values: 1x40}
       - {series: 'quorate_troubled_queues{job="full", instance="a", kind="refusing"}', values: 1x40}
       # With a login, each alert fires once, and names its queue.
@@ -186,6 +190,8 @@ tests:
       - {series: 'quorate_queue_problem{job="login", instance="a", vhost="/", queue="orders", kind="consumer_timeout"}', values: 1x40}
       - {series: 'quorate_troubled_queues{job="login", instance="a", kind="dead_letters_wait"}', values: 1x40}
       - {series: 'quorate_queue_problem{job="login", instance="a", vhost="/", queue="orders", kind="dead_letters_wait"}', values: 1x40}
+      - {series: 'quorate_troubled_queues{job="login", instance="a", kind="late"}', values: 1x40}
+      - {series: 'quorate_queue_problem{job="login", instance="a", vhost="/", queue="orders", kind="late"}', values: 1x40}
       - {series: 'quorate_troubled_queues{job="login", instance="a", kind="old_messages"}', values: 1x40}
       - {series: 'quorate_queue_problem{job="login", instance="a", vhost="/", queue="orders", kind="old_messages"}', values: 1x40}
       - {series: 'quorate_troubled_queues{job="login", instance="a", kind="refusing"}', values: 1x40}
@@ -204,6 +210,8 @@ tests:
           - {labels: '{job="login", alertname="QuorateQueueGrows", queue="orders"}', value: 1}
           - {labels: '{job="login", alertname="QuorateConsumersHang", queue="orders"}', value: 1}
           - {labels: '{job="login", alertname="QuorateDeadLettersWait", queue="orders"}', value: 1}
+          - {labels: '{job="late", alertname="QuorateQueueLate"}', value: 1}
+          - {labels: '{job="login", alertname="QuorateQueueLate", queue="orders"}', value: 1}
           - {labels: '{job="login", alertname="QuorateOldMessages", queue="orders"}', value: 1}
           - {labels: '{job="login", alertname="QuorateQueueLosesMessages", queue="orders"}', value: 1}
     alert_rule_test:

@@ -276,6 +276,17 @@ groups:
           summary: "{{ $labels.job }}: no queue takes the dead letters of {{ with $labels.queue }}queue {{ . }} in {{ $labels.vhost }}{{ else }}a queue{{ end }}."
           description: Bind a queue to its dead-letter exchange, or make room in that queue (docs/dead-letters.md).
 
+      - alert: QuorateQueueLate
+        expr: |
+          max by (job, vhost, queue) (quorate_queue_problem{kind="late"})
+          or max by (job) (quorate_troubled_queues{kind="late"} > 0 unless on (job, instance) max_over_time(quorate_queue_problem[5m]))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: the broker is late with the due messages or the dead letters of {{ with $labels.queue }}queue {{ . }} in {{ $labels.vhost }}{{ else }}a queue{{ end }}."
+          description: >-
+            "quorate queue show" says which work is late, and by how much. See "The work of a queue is late" in docs/troubleshooting.md.
+
       - alert: QuorateOldMessages
         expr: |
           max by (job, vhost, queue) (quorate_queue_problem{kind="old_messages"})

@@ -19,6 +19,7 @@ import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.message.DeleteCondition;
 import io.quorate.raftqueue.api.message.PeekOptions;
 import io.quorate.raftqueue.api.message.PeekResult;
+import io.quorate.raftqueue.api.stats.Lateness;
 import io.quorate.raftqueue.api.stats.QueueAges;
 import io.quorate.raftqueue.api.stats.QueueDetails;
 import io.quorate.raftqueue.api.stats.QueueStats;
@@ -188,7 +189,11 @@ public final class QueueRequests {
         waits.getDelayedPerSecond(),
         waits.getOldestDelayMs(),
         waits.getAllowedMs(),
-        waits.getAreLettersHeldUp(),
+        new Lateness(
+            waits.getDueLateMs(),
+            waits.getExpiredLateMs(),
+            waits.getLettersLateMs(),
+            waits.getAreLettersHeldUp()),
         new QueueWaits.Timeouts(
             waits.getTimeouts(), waits.getTimeoutMs(), waits.getSinceTimeoutMs()),
         waits.getDrainedConsumers());

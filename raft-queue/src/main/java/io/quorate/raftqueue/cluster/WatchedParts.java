@@ -1,10 +1,13 @@
 package io.quorate.raftqueue.cluster;
 
 import io.quorate.raftqueue.api.login.LoginBackends;
+import io.quorate.raftqueue.api.stats.Lateness;
+import io.quorate.raftqueue.api.stats.QueueLook;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
 import io.quorate.raftqueue.client.Silence;
 import io.quorate.raftqueue.cluster.broker.ClusterBroker;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
+import io.quorate.raftqueue.cluster.health.LateQueues;
 import io.quorate.raftqueue.cluster.health.MemoryWaits;
 import io.quorate.raftqueue.cluster.health.Watchdog;
 import io.quorate.raftqueue.cluster.health.Watchdog.Part;
@@ -46,11 +49,12 @@ final class WatchedParts {
   private final ClusterBroker broker;
   private final LoginBackends logins;
   private final MemoryWaits memoryWaits;
+  private final LateQueues lateQueues;
   private final long catalogGraceMs;
 
   // Of the periodic task.
   private final Map<Integer, Silence> silences = new HashMap<>();
-  private Map<ShardReplica, CompletableFuture<Map<Long, Integer>>> queueLooks = Map.of();
+  private Map<ShardReplica, CompletableFuture<QueueLook>> queueLooks = Map.of();
   private final AtomicLong ticks = new AtomicLong();
 
   /** The task takes the locks of all clients of shards, and shares its threads with the catalog. */
@@ -77,6 +81,7 @@ final class WatchedParts {
     this.broker = broker;
     this.logins = logins;
     this.memoryWaits = new MemoryWaits(self.id(), broker.memory());
+    this.lateQueues = new LateQueues(self.id());
     this.catalogGraceMs =
         Math.max(
             0,
@@ -86,6 +91,7 @@ final class WatchedParts {
 
   void start() {
     self.problems().add(memoryWaits);
+    self.problems().add(lateQueues);
     PeriodicTask.schedule(self.background(), TICK_MS, "check for answers", this::tick);
     List<Part> threads =
         List.of(
@@ -126,20 +132,24 @@ final class WatchedParts {
   /** A shard gets one look at a time, or those behind a slow task would count as seconds. */
   private void lookForStuckQueues() {
     Map<Long, Long> waitsMs = new HashMap<>();
-    Map<ShardReplica, CompletableFuture<Map<Long, Integer>>> next = new HashMap<>();
+    Map<Long, Lateness> lateness = new HashMap<>();
+    Map<ShardReplica, CompletableFuture<QueueLook>> next = new HashMap<>();
     shards
         .replicas()
         .forEach(
             replica -> {
-              CompletableFuture<Map<Long, Integer>> last = queueLooks.get(replica);
+              CompletableFuture<QueueLook> last = queueLooks.get(replica);
               if (last != null && !last.isCompletedExceptionally()) {
-                last.getNow(Map.of()).forEach((id, looks) -> waitsMs.put(id, TICK_MS * looks));
+                QueueLook look = last.getNow(QueueLook.NOTHING);
+                look.stuck().forEach((id, looks) -> waitsMs.put(id, TICK_MS * looks));
+                lateness.putAll(look.lateness());
               }
               next.put(
                   replica, last == null || last.isDone() ? replica.lookForStuckQueues() : last);
             });
     queueLooks = next;
     health.watchdog().setQueueWaits(waitsMs, self.catalog()::queue);
+    lateQueues.set(lateness, self.catalog()::queue);
   }
 
   private List<Part> loops() {

@@ -11,6 +11,7 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.cluster.ReleaseException;
+import io.quorate.raftqueue.api.stats.QueueLook;
 import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.QuarantineMissedException;
 import io.quorate.raftqueue.queue.QuarantineOrders;
@@ -385,14 +386,14 @@ public final class ShardReplica implements ReplicatedState {
   }
 
   /** See {@link ShardLeader#lookForStuckQueues}. An idle shard is not woken. */
-  public CompletableFuture<Map<Long, Integer>> lookForStuckQueues() {
+  public CompletableFuture<QueueLook> lookForStuckQueues() {
     if (!mayHaveStuckQueues) {
-      return CompletableFuture.completedFuture(Map.of());
+      return CompletableFuture.completedFuture(QueueLook.NOTHING);
     }
     return CompletableFuture.supplyAsync(
         () -> {
           LeadingReplica leader = leadership.leader();
-          return leader == null ? Map.of() : leader.leader().lookForStuckQueues();
+          return leader == null ? QueueLook.NOTHING : leader.leader().lookForStuckQueues();
         },
         loop::execute);
   }

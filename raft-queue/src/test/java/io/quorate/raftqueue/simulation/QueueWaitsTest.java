@@ -180,12 +180,12 @@ class QueueWaitsTest {
     shard.frontend(1).client.reject(QUEUE, consumer.id(), positions, outcome -> {});
     shard.settle();
 
-    assertThat(statsAfter(14).waits().areLettersHeldUp()).isFalse();
-    assertThat(statsAfter(1).waits().areLettersHeldUp()).isTrue();
+    assertThat(statsAfter(14).waits().lateness().areLettersHeldUp()).isFalse();
+    assertThat(statsAfter(1).waits().lateness().areLettersHeldUp()).isTrue();
 
     shard.setOrphans(List.of());
     shard.endTimeout(1_000);
     shard.settle();
-    assertThat(statsAfter(0).waits().areLettersHeldUp()).isFalse();
+    assertThat(statsAfter(0).waits().lateness().areLettersHeldUp()).isFalse();
   }
 }

@@ -18,6 +18,7 @@ import io.quorate.raftqueue.api.catalog.QueueSettings.Overflow;
 import io.quorate.raftqueue.api.catalog.Remnant;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.memory.VhostBytes;
+import io.quorate.raftqueue.api.stats.QueueLook;
 import io.quorate.raftqueue.client.LeaderRoute;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.queue.DeadLetter;
@@ -265,7 +266,11 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   }
 
   Map<Long, Integer> lookForStuckQueues() {
-    CompletableFuture<Map<Long, Integer>> found = replica.lookForStuckQueues();
+    return look().stuck();
+  }
+
+  QueueLook look() {
+    CompletableFuture<QueueLook> found = replica.lookForStuckQueues();
     run();
     return found.join();
   }

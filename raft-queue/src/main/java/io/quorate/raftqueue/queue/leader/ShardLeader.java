@@ -8,6 +8,7 @@ import io.quorate.link.v1.Work;
 import io.quorate.log.v1.Hold;
 import io.quorate.log.v1.Operation;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.stats.QueueLook;
 import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.Moves;
 import io.quorate.raftqueue.queue.QueueListener;
@@ -33,7 +34,6 @@ import io.quorate.raftqueue.queue.leader.streams.StreamLeader;
 import io.quorate.raftqueue.queue.leader.transactions.Transactions;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -333,7 +333,7 @@ public final class ShardLeader implements ApplyListener {
   }
 
   /** See {@link StuckQueues#look}. */
-  public Map<Long, Integer> lookForStuckQueues() {
+  public QueueLook lookForStuckQueues() {
     return shared.stuck().look(queues.isDelivering());
   }
 

@@ -34,6 +34,7 @@ public record Problem(
     LOGINS_UNANSWERED(Severity.CRITICAL),
     BRIDGE_FAILED(Severity.WARNING),
     STREAM_CONSUMER_STUCK(Severity.WARNING),
+    QUEUE_LATE(Severity.WARNING),
     MESSAGES_IN_TRASH(Severity.WARNING),
     DISK_FILLING(Severity.WARNING),
     LOW_DISK(Severity.CRITICAL),

@@ -22,6 +22,7 @@ public record QueueProblem(Kind kind, String text) {
     REQUEUING(Severity.WARNING),
     CONSUMER_STUCK(Severity.WARNING),
     CONSUMER_TIMEOUT(Severity.WARNING),
+    LATE(Severity.WARNING),
     GROWING(Severity.WARNING),
     HELD_BACK(Severity.WARNING),
     OLD_MESSAGES(Severity.WARNING),

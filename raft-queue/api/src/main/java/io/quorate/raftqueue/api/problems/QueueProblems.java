@@ -4,6 +4,7 @@ import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.stats.Lateness;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.api.trash.Trash;
 import java.util.HashMap;
@@ -65,6 +66,15 @@ public final class QueueProblems {
             () -> getsDeadLetters(queue),
             () -> trash.whyNotKept(queue) == null)
         .problems();
+  }
+
+  /** A clause for each kind of work that is a problem of a queue with this lateness. */
+  public static List<String> nameLateWork(Lateness lateness) {
+    return Stream.concat(
+            LateWork.of(lateness).stream().map(work -> work.clause),
+            Stream.ofNullable(
+                lateness.areLettersHeldUp() ? "no queue takes its dead letters" : null))
+        .toList();
   }
 
   /** The settings that a queue would have without its operator policy. */

@@ -45,12 +45,13 @@ record QueueRules(
 
   List<QueueProblem> problems() {
     List<QueueProblem> problems = new ArrayList<>();
+    LateWork.of(stats.waits().lateness()).forEach(work -> problems.add(late(work)));
     if (stats.isPaused() || !isMeantToWait()) {
       Stream.ofNullable(whyNothingMoves()).forEach(problems::add);
       Stream.ofNullable(timeouts()).forEach(problems::add);
       addBacklog(problems);
     }
-    if (stats.waits().areLettersHeldUp()) {
+    if (stats.waits().lateness().areLettersHeldUp()) {
       problems.add(waitingLetters());
     }
     addLosses(problems);
@@ -179,8 +180,36 @@ record QueueRules(
     QueueWaits waits = stats.waits();
     return stats.ready() > 0
         && stats.delayed() == 0
-        && !waits.areLettersHeldUp()
+        && !waits.lateness().areLettersHeldUp()
         && stats.ages().oldestMs() - waits.oldestDelayMs() >= Math.max(OLD_MS, waits.allowedMs());
+  }
+
+  private QueueProblem late(LateWork work) {
+    String time = duration(work.msIn(stats.waits().lateness()));
+    String remedy =
+        "Check the disk and the processors of its leader, or spread the load over more queues.";
+    return switch (work) {
+      case DUE_MESSAGES ->
+          problem(
+              Kind.LATE,
+              "Due messages are at least %s late, although a consumer has room: %s. %s",
+              time,
+              waiting(stats.ready()),
+              remedy);
+      case EXPIRY ->
+          problem(
+              Kind.LATE,
+              "Expired messages have waited at least %s for their removal. %s",
+              time,
+              remedy);
+      case DEAD_LETTERS ->
+          problem(
+              Kind.LATE,
+              "Dead letters have waited at least %s, since they arise faster than they are forwarded: %s. %s",
+              time,
+              waiting(stats.deadLetters()),
+              remedy);
+    };
   }
 
   private QueueProblem waitingLetters() {

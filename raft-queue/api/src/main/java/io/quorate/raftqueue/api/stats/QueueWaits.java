@@ -8,8 +8,6 @@ package io.quorate.raftqueue.api.stats;
  * @param delayedPerSecond how many more messages are delayed after a second; it can be negative
  * @param oldestDelayMs the part of the oldest message's age that passed before it was last due
  * @param allowedMs the longest timeout of the consumers that have messages; 0 if none has a timeout
- * @param areLettersHeldUp whether no target has taken a dead letter for longer than a failover
- *     takes
  * @param drainedConsumers those that get no messages because their nodes are drained
  */
 public record QueueWaits(
@@ -18,11 +16,12 @@ public record QueueWaits(
     double delayedPerSecond,
     long oldestDelayMs,
     long allowedMs,
-    boolean areLettersHeldUp,
+    Lateness lateness,
     Timeouts timeouts,
     int drainedConsumers) {
 
-  public static final QueueWaits NONE = new QueueWaits(0, 0, 0, 0, 0, false, Timeouts.NONE, 0);
+  public static final QueueWaits NONE =
+      new QueueWaits(0, 0, 0, 0, 0, Lateness.NONE, Timeouts.NONE, 0);
 
   /**
    * The latest series of consumer timeouts.

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.problems.QueueProblem.Kind;
+import io.quorate.raftqueue.api.stats.Lateness;
 import io.quorate.raftqueue.api.stats.MessageEvent;
 import io.quorate.raftqueue.api.stats.QueueAges;
 import io.quorate.raftqueue.api.stats.QueueDetails;
@@ -16,6 +17,7 @@ import io.quorate.raftqueue.api.stats.QueueWaits.Timeouts;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class QueueRulesTest {
@@ -47,6 +49,7 @@ class QueueRulesTest {
     Dropped dropped = Dropped.NONE;
     Timeouts timeouts = Timeouts.NONE;
     boolean isAtUnackedLimit;
+    @Nullable Lateness lateness;
 
     Queue with(Consumer<Queue> change) {
       change.accept(this);
@@ -76,7 +79,7 @@ class QueueRulesTest {
                   delayedPerSecond,
                   oldestDelayMs,
                   allowedMs,
-                  letters > 0,
+                  lateness != null ? lateness : new Lateness(0, 0, 0, letters > 0),
                   timeouts,
                   drainedConsumers));
       QueueStats stats =
@@ -113,6 +116,36 @@ class QueueRulesTest {
     List<Kind> kinds() {
       return problems().stream().map(QueueProblem::kind).toList();
     }
+  }
+
+  @Test
+  void lateMessagesExplainABacklogInPlaceOfTheConsumers() {
+    Queue queue = inUse(500_000, 10, 10_000, 4_000);
+    assertThat(queue.with(q -> q.lateness = new Lateness(14_999, 14_999, 14_999, false)).kinds())
+        .containsExactly(Kind.GROWING);
+    assertThat(queue.with(q -> q.lateness = new Lateness(84_000, 0, 0, false)).kinds())
+        .containsExactly(Kind.LATE);
+    assertThat(queue.text())
+        .startsWith(
+            "Due messages are at least 84 s late, although a consumer has room: 500,000 messages wait.");
+  }
+
+  @Test
+  void aDelayQueueIsMeantToWaitButNotItsExpiredMessagesAndDeadLetters() {
+    Queue queue = inUse(100_000, 0, 0, 0);
+    queue.consumers = 0;
+    queue.arguments = Map.of("x-dead-letter-exchange", "work", "x-message-ttl", 1_000);
+    queue.letters = 699_429;
+    queue.lateness = new Lateness(0, 20_000, 90_000, false);
+    assertThat(queue.kinds()).containsExactly(Kind.LATE, Kind.LATE);
+    assertThat(queue.text())
+        .contains(
+            "Expired messages have waited at least 20 s",
+            "Dead letters have waited at least 90 s",
+            "699,429");
+
+    queue.lateness = new Lateness(0, 0, 90_000, true);
+    assertThat(queue.kinds()).containsExactly(Kind.DEAD_LETTERS_WAIT);
   }
 
   private static Queue inUse(long ready, long unacked, double published, double acked) {

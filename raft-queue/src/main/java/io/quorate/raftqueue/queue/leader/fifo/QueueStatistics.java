@@ -154,6 +154,11 @@ final class QueueStatistics implements QueueLeader.Statistics {
         .add(1, context.burstNanos());
   }
 
+  /** Messages that were delivered or dropped. One that comes back counts again. */
+  long departed() {
+    return delivered.total() + dropped.values().stream().mapToLong(Throughput::total).sum();
+  }
+
   @Override
   public int unackedCount() {
     return queue.states.unacked().count();

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.queue.leader.fifo;
 
 import io.quorate.link.v1.QueueWaits;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.stats.Lateness;
 import io.quorate.raftqueue.api.stats.QueueWaits.Timeouts;
 import io.quorate.raftqueue.api.stats.Throughput;
 import io.quorate.raftqueue.queue.QueueState;
@@ -68,17 +69,25 @@ final class WaitStatistics {
     return queue.rules.consumerTimeout.timeoutMsOf(consumer);
   }
 
+  static boolean areLettersHeldUp(FifoLeader queue) {
+    return queue.deadLetters.isHeldUpFor(HELD_UP_NANOS);
+  }
+
   QueueWaits toMessage() {
     long now = queue.nanoTime();
     lookAtDelayed(now);
     Timeouts timeouts = queue.rules.consumerTimeout.latest();
+    Lateness lateness = queue.shared.stuck().latenessOf(queue);
     return QueueWaits.newBuilder()
         .setLooping(looping.perSecond(now))
         .setRetried(retried.perSecond(now))
         .setDelayedPerSecond(delayed.perSecond(now))
         .setOldestDelayMs(oldestDelayMs())
         .setAllowedMs(allowedMs())
-        .setAreLettersHeldUp(queue.deadLetters.isHeldUpFor(HELD_UP_NANOS))
+        .setDueLateMs(lateness.dueMs())
+        .setExpiredLateMs(lateness.expiredMs())
+        .setLettersLateMs(lateness.lettersMs())
+        .setAreLettersHeldUp(areLettersHeldUp(queue))
         .setTimeouts(timeouts.count())
         .setTimeoutMs(timeouts.timeoutMs())
         .setSinceTimeoutMs(timeouts.agoMs())
