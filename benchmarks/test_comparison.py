@@ -365,7 +365,7 @@ class RelayNode(socketserver.StreamRequestHandler):
             if kind == 3:
                 published += 1
                 self.wfile.write(confirm(published))
-                server.consumers[queue].write(method(60, 60, bytes(9)) + frame(2, 1, struct.pack(">IQ", 0, 8)) + frame(3, 1, payload[:8]))
+                server.consumers[queue].write(method(60, 60, bytes(9)) + frame(2, 1, struct.pack(">IQ", 0, 16)) + frame(3, 1, payload[:16]))
             elif reply := self.REPLIES.get(called):
                 self.wfile.write(method(*reply, bytes(8)))
 

@@ -172,7 +172,8 @@ class Rows:
 
     def _neighbour_rate(self, stock: Stock) -> float:
         with self.rig.start(f"-u {TARGET} -e -d -A 2000 -w 0.5 -z {min(3, self.count / 20_000)}", stock.leader) as load:
-            return generator.summarize(*load.result(), has_consumer=True)["rate"]
+            counts, start, end = load.result()
+        return generator.summarize(counts, start, end, has_consumer=True)["rate"]
 
     def _greedy(self, stock: Stock) -> None:
         """The neighbour's rate alone is the mean of before and after, which cancels a steady drift."""
