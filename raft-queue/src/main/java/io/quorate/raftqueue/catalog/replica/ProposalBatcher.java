@@ -30,6 +30,9 @@ final class ProposalBatcher {
   /** Maximum size of an entry with several requests. */
   private static final long ENTRY_BYTES = 256 * 1024;
 
+  /** The shards cannot read the catalog while it applies an entry. */
+  private static final int ENTRY_REQUESTS = 512;
+
   /** Maximum size of one request: a proposal, and the fields that number it. */
   private static final int REQUEST_BYTES = LocalCatalog.MAX_PROPOSAL_BYTES + 64;
 
@@ -148,7 +151,7 @@ final class ProposalBatcher {
     List<Waiting> batch = new ArrayList<>();
     long bytes = 0;
     Waiting next;
-    while ((next = waiting.peek()) != null) {
+    while (batch.size() < ENTRY_REQUESTS && (next = waiting.peek()) != null) {
       bytes += next.request().getEntry().size();
       if (!batch.isEmpty() && bytes > ENTRY_BYTES) {
         break;

@@ -64,6 +64,37 @@ class ProposalBatcherTest {
   }
 
   @Test
+  void manyRequestsTakeSeveralEntries() {
+    List<Runnable> background = new ArrayList<>();
+    ProposalBatcher batcher = new ProposalBatcher(() -> 1, background::add);
+    CatalogProposal small =
+        CatalogProposal.newBuilder()
+            .setOperation(CatalogOperation.newBuilder().setConnectionClosed("owner"))
+            .build();
+    // The requests arrive while the first entry is in flight.
+    RaftGroup slow =
+        (RaftGroup)
+            Proxy.newProxyInstance(
+                RaftGroup.class.getClassLoader(),
+                new Class<?>[] {RaftGroup.class},
+                (proxy, method, arguments) -> {
+                  for (int id = 2; entries.isEmpty() && id <= 1_001; id++) {
+                    batcher.propose(group, request(id, small.toByteString()), replies::add);
+                  }
+                  return method.invoke(group, arguments);
+                });
+
+    batcher.propose(slow, request(1, small.toByteString()), replies::add);
+    while (!background.isEmpty()) {
+      background.remove(0).run();
+    }
+
+    assertThat(entries)
+        .extracting(entry -> CatalogCodec.decodeEntry(ByteBuffer.wrap(entry)).size())
+        .containsExactly(1, 512, 488);
+  }
+
+  @Test
   void doesNotProposeARequestThatFitsIntoNoEntry() {
     CatalogProposal large =
         CatalogProposal.newBuilder()
