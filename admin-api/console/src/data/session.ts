@@ -12,6 +12,8 @@ const SCREEN = 'quorate-screen'
 /** The key of a logout that the node has not yet heard of. Only the node can delete the cookie. */
 const LOGOUT = 'quorate-logout'
 
+const LOGOUT_TIMEOUT_MS = 5000
+
 /** Why the provider's answer has led to no session. */
 let refusal: string | undefined
 
@@ -36,7 +38,7 @@ async function finishSignOn() {
 
 async function finishLogOut() {
   if (localStorage.getItem(LOGOUT) !== null) {
-    const { url } = (await send('delete', SIGN_ON, {})).json() as Schema<'Redirect'>
+    const { url } = (await send('delete', SIGN_ON, {}, { timeoutMs: LOGOUT_TIMEOUT_MS })).json() as Schema<'Redirect'>
     localStorage.removeItem(LOGOUT)
     if (url) {
       location.assign(url)
@@ -49,6 +51,14 @@ export interface Session {
   me?: Me | null
   /** Why there is no login, or why that is unknown. */
   problem?: Error
+}
+
+/** Why a session has ended; nothing for a visitor who has had none. */
+function ending(refused: ApiError, last?: Session) {
+  if (refused.error === 'session_ended' || !isLoginMissing(refused)) {
+    return refused
+  }
+  return last?.me ? new Error('The session has ended, because this browser has logged out or deleted its cookie.') : last?.problem
 }
 
 /** Who is logged in. Each reply that asks for a login makes it look again. */
@@ -66,8 +76,7 @@ export function useSession(): Session {
           if (!(error instanceof ApiError && error.status === 401)) {
             throw error
           }
-          const hasEnded = last?.me && isLoginMissing(error)
-          return { me: null, problem: hasEnded ? error : last?.problem }
+          return { me: null, problem: ending(error, last) }
         }
       }),
   }, cache)
@@ -93,9 +102,10 @@ export async function beginSignOn() {
   location.assign(url!)
 }
 
-/** Clears the screen at once. The session ends, also at the provider, as soon as the node replies. */
-export function logOut() {
+/** Ends the session, also at the provider. If the node does not reply, the screen is cleared anyway, and the session ends when the node is back. */
+export async function logOut() {
   localStorage.setItem(LOGOUT, '')
+  await finishLogOut().catch(() => {}) // useSession repeats it, and reports its error
   cache.setQueryData<Reading<Session>>(SESSION.queryKey, { value: { me: null }, missing: [] })
   refresh(SESSION)
 }

@@ -80,6 +80,18 @@ class BehindProxyTest {
     }
   }
 
+  @Test
+  void aLogoutEndsOnlyItsOwnSessionWhichThenSaysWhy() throws Exception {
+    String one = logIn();
+    String other = logIn();
+    while (send(2, "GET", WHO, one).statusCode() != 200) {
+      Thread.sleep(50);
+    }
+    assertThat(send(2, "DELETE", OWN + "sign-on", one).statusCode()).isEqualTo(200);
+    assertThat(send(2, "GET", WHO, one).body()).contains("session_ended", "has logged out");
+    assertThat(send(2, "GET", WHO, other).statusCode()).isEqualTo(200);
+  }
+
   private static String logIn() throws Exception {
     String header =
         new ApiCalls(nodes.api(1).replace("/api/", OWN), "guest:guest")

@@ -30,10 +30,26 @@ record ClusterSessions(Services services, Sessions local) implements Routes.Reso
    * @param credentials the header {@code authorization}; null if the session has ended
    * @param logoutUrl where the browser logs out at the provider
    * @param outage why the session cannot be used now, although it has not ended
+   * @param ending why it has ended, as the clause behind "because"; null if that is unknown
    */
-  record Found(@Nullable String credentials, @Nullable String logoutUrl, @Nullable String outage) {}
+  record Found(
+      @Nullable String credentials,
+      @Nullable String logoutUrl,
+      @Nullable String outage,
+      @Nullable String ending) {
 
-  private static final Found ENDED = new Found(null, null, null);
+    static Found valid(String credentials) {
+      return new Found(credentials, null, null, null);
+    }
+
+    static Found unavailable(@Nullable String outage) {
+      return new Found(null, null, outage, null);
+    }
+
+    static Found ended(@Nullable String ending) {
+      return new Found(null, null, null, ending);
+    }
+  }
 
   /** Renews the provider's tokens if they are due. */
   private static final Kind<Found> USE = new Kind<>("use-session", TypeToken.get(Found.class));
@@ -68,7 +84,7 @@ record ClusterSessions(Services services, Sessions local) implements Routes.Reso
         .delete(path, Operation.CHANGE_SESSION, "ends the sessions of the user")
         .reply(
             Map.of(204, Schema.NONE),
-            call -> end(call.headers().getOrDefault("authorization", ""), Reply.NO_CONTENT));
+            call -> end(call.headers().getOrDefault("authorization", "")));
   }
 
   private CompletableFuture<Reply> logIn(Call call) {
@@ -79,8 +95,8 @@ record ClusterSessions(Services services, Sessions local) implements Routes.Reso
     return completedFuture(Reply.NO_CONTENT.withHeader("Set-Cookie", local.begin(credentials)));
   }
 
-  /** Ends the sessions with these credentials on all nodes, and lets a reply delete the cookie. */
-  CompletableFuture<Reply> end(String credentials, Reply reply) {
+  /** Ends the sessions with these credentials on all nodes, and deletes the cookie. */
+  private CompletableFuture<Reply> end(String credentials) {
     String salt = local.newToken();
     String digest = Sessions.digest(salt, credentials);
     local.end(salt, digest);
@@ -88,7 +104,7 @@ record ClusterSessions(Services services, Sessions local) implements Routes.Reso
     return services
         .reports()
         .all(END, Map.of(SALT, salt, DIGEST, digest), new Gathering(timeoutMs))
-        .thenApply(ended -> withoutCookie(reply));
+        .thenApply(ended -> withoutCookie(Reply.NO_CONTENT));
   }
 
   Reply withoutCookie(Reply reply) {
@@ -115,12 +131,13 @@ record ClusterSessions(Services services, Sessions local) implements Routes.Reso
    */
   private CompletableFuture<Found> ask(Kind<Found> kind, String token) {
     Integer node = Sessions.nodeOf(token);
-    if (node == null
-        || services.status().nodes().stream()
-            .noneMatch(one -> node.equals(one.id()) && one.reachable())) {
-      return completedFuture(ENDED);
+    if (node == null) {
+      return completedFuture(Found.ended(null));
+    } else if (services.status().nodes().stream()
+        .noneMatch(one -> node.equals(one.id()) && one.reachable())) {
+      return completedFuture(Found.ended("node %d, which kept it, is down".formatted(node)));
     }
-    Found silent = new Found(null, null, "the node that keeps this login did not reply; try again");
+    Found silent = Found.unavailable("the node that keeps this login did not reply; try again");
     long timeoutMs = services.settings().millis(AdminSettings.REQUEST_TIMEOUT) / 2;
     return services
         .reports()
@@ -131,25 +148,28 @@ record ClusterSessions(Services services, Sessions local) implements Routes.Reso
   private CompletableFuture<Found> takeHere(String token) {
     SignOnSession signOn = local.findSignOn(token);
     String credentials = local.use(token);
-    local.remove(token);
+    local.remove(token, "its user has logged out");
     return completedFuture(
-        new Found(credentials, signOn == null ? null : signOn.logoutUrl(), null));
+        new Found(credentials, signOn == null ? null : signOn.logoutUrl(), null, null));
   }
 
   private CompletableFuture<Found> useHere(String token) {
     SignOnSession signOn = local.findSignOn(token);
-    return signOn == null
-        ? completedFuture(new Found(local.use(token), null, null))
-        : signOn
-            .findCredentials()
-            .thenApply(credentials -> new Found(credentials, null, null))
-            .exceptionally(ClusterSessions::notRenewed);
+    if (signOn != null) {
+      return signOn
+          .findCredentials()
+          .thenApply(Found::valid)
+          .exceptionally(ClusterSessions::notRenewed);
+    }
+    String credentials = local.use(token);
+    return completedFuture(
+        credentials == null ? Found.ended(local.ending(token)) : Found.valid(credentials));
   }
 
   private static Found notRenewed(Throwable failure) {
     Throwable cause = RefusedException.cause(failure);
     return cause instanceof LoginRefusedException
-        ? ENDED
-        : new Found(null, null, cause.getMessage());
+        ? Found.ended("the provider of logins has not renewed it")
+        : Found.unavailable(cause.getMessage());
   }
 }

@@ -59,7 +59,21 @@ final class HttpLogin {
     context.put(SESSION, session);
     return session.thenCompose(
         found ->
-            login.authorize(withSession(client, found), endpoint.name(), endpoint.operation()));
+            login
+                .authorize(withSession(client, found), endpoint.name(), endpoint.operation())
+                .exceptionallyCompose(
+                    failure -> CompletableFuture.failedFuture(explain(failure, found))));
+  }
+
+  /** Tells a browser whose login is refused why its session has ended. */
+  private static Throwable explain(Throwable failure, ClusterSessions.Found session) {
+    String ending =
+        session.credentials() == null
+            ? session.ending()
+            : "its password or its token is no longer valid";
+    return ending != null && RefusedException.cause(failure) instanceof LoginRefusedException
+        ? new HttpError(401, "session_ended", "The session has ended, because " + ending + ".")
+        : failure;
   }
 
   private static AdminLogin.Client withSession(

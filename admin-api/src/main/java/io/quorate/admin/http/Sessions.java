@@ -4,8 +4,8 @@ import com.google.common.hash.Hashing;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.Base64;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -35,6 +35,9 @@ final class Sessions {
   private record Session(
       Supplier<String> credentials, @Nullable SignOnSession signOn, long usedNanos) {}
 
+  /** Why a session has ended that this node does not know. */
+  private static final String UNKNOWN = "the node that kept it has restarted, or it is very old";
+
   private final int node;
   private final String pathPrefix;
   private final long idleNanos;
@@ -42,6 +45,9 @@ final class Sessions {
 
   /** The one that was not used for the longest time is the first. */
   private final Map<String, Session> sessions = new LinkedHashMap<>();
+
+  /** Why the latest sessions have ended, by their tokens. The oldest is the first. */
+  private final Map<String, String> endings = new LinkedHashMap<>();
 
   Sessions(int node, long idleNanos) {
     this(node, "", idleNanos);
@@ -76,7 +82,7 @@ final class Sessions {
     String token = node + "." + newToken();
     sessions.put(token, new Session(credentials, signOn, System.nanoTime()));
     if (sessions.size() > MAX) {
-      sessions.remove(sessions.keySet().iterator().next());
+      remove(sessions.keySet().iterator().next(), "its node has had too many other logins");
     }
     return header(token);
   }
@@ -101,10 +107,11 @@ final class Sessions {
 
   private synchronized @Nullable Session find(String token) {
     long now = System.nanoTime();
-    Iterator<Session> oldest = sessions.values().iterator();
-    while (oldest.hasNext() && now - oldest.next().usedNanos() > idleNanos) {
-      oldest.remove();
-    }
+    sessions.entrySet().stream()
+        .takeWhile(one -> now - one.getValue().usedNanos() > idleNanos)
+        .map(Map.Entry::getKey)
+        .toList()
+        .forEach(idle -> remove(idle, "it was unused for longer than api.session allows"));
     Session session = sessions.remove(token);
     if (session == null) {
       return null;
@@ -113,15 +120,32 @@ final class Sessions {
     return session;
   }
 
-  synchronized void remove(String token) {
-    sessions.remove(token);
+  /**
+   * @param cause follows "because"
+   */
+  synchronized void remove(String token, String cause) {
+    if (sessions.remove(token) != null) {
+      endings.put(token, cause);
+    }
+    if (endings.size() > MAX) {
+      endings.remove(endings.keySet().iterator().next());
+    }
+  }
+
+  /** Why a session has ended, as the clause behind "because". */
+  synchronized String ending(String token) {
+    return endings.getOrDefault(token, UNKNOWN);
   }
 
   /** Ends all sessions whose credentials have a digest, and returns whether there were any. */
   synchronized boolean end(String salt, String digest) {
-    return sessions
-        .values()
-        .removeIf(session -> digest(salt, session.credentials().get()).equals(digest));
+    List<String> tokens =
+        sessions.entrySet().stream()
+            .filter(one -> digest(salt, one.getValue().credentials().get()).equals(digest))
+            .map(Map.Entry::getKey)
+            .toList();
+    tokens.forEach(token -> remove(token, "its user has ended all sessions"));
+    return !tokens.isEmpty();
   }
 
   /** Names credentials to nodes that need not learn them. */

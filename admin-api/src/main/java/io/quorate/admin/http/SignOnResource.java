@@ -134,14 +134,8 @@ final class SignOnResource implements Routes.Resource {
     }
     return sessions
         .take(token)
-        .thenCompose(
-            session -> {
-              Reply reply = Reply.ok(new RedirectView(session.logoutUrl()));
-              String credentials = session.credentials();
-              return credentials == null
-                  ? completedFuture(sessions.withoutCookie(reply))
-                  : sessions.end(credentials, reply);
-            });
+        .thenApply(
+            session -> sessions.withoutCookie(Reply.ok(new RedirectView(session.logoutUrl()))));
   }
 
   private SignOn provider() {

@@ -22,6 +22,7 @@ class SessionsTest {
       Thread.sleep(20);
     }
     assertThat(sessions.use(unused)).isNull();
+    assertThat(sessions.ending(unused)).contains("api.session");
     assertThat(sessions.use(used)).isEqualTo("alice");
   }
 
@@ -36,6 +37,7 @@ class SessionsTest {
     assertThat(tokens)
         .filteredOn(token -> sessions.use(token) == null)
         .containsExactly(tokens.get(1));
+    assertThat(sessions.ending(tokens.get(1))).contains("too many other logins");
     assertThat(sessions.use(further)).isEqualTo("further");
   }
 
