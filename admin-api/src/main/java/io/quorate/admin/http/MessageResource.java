@@ -7,6 +7,7 @@ import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.service.TextSearch;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.PeekedMessage;
@@ -59,7 +60,10 @@ record MessageResource(Services services) implements Routes.Resource {
       @Nullable Long messageCount,
       Map<String, Object> properties) {}
 
-  record MessagesView(List<Peeked> messages, @Nullable Long next) {}
+  /**
+   * @param searched the messages that a search has read, of which {@code messages} match
+   */
+  record MessagesView(List<Peeked> messages, @Nullable Long next, @Nullable Integer searched) {}
 
   /**
    * @param offset null unless it is in a stream; {@code appendedAt} too, which is in milliseconds
@@ -104,7 +108,7 @@ record MessageResource(Services services) implements Routes.Resource {
             Operation.PEEK_MESSAGES,
             "reads messages and leaves them in the queue")
         .query("position integer", "backwards boolean", "count integer", "body_bytes integer")
-        .query("from string")
+        .query("from string", "search string")
         .oneLater(MessagesView.class, this::peek);
     routes
         .post(
@@ -143,19 +147,34 @@ record MessageResource(Services services) implements Routes.Resource {
 
   private CompletableFuture<MessagesView> peek(Call call) {
     boolean isBackwards = call.flag("backwards");
+    String text = call.query("search");
+    int bodyBytes = (int) Math.min(Integer.MAX_VALUE, call.wholeNumber("body_bytes", BODY_BYTES));
     PeekOptions options =
         new PeekOptions(
             call.wholeNumber("position", isBackwards ? PeekOptions.END : PeekOptions.FRONT),
             isBackwards,
             (int) Math.max(1, Math.min(MAX_PAGE, call.wholeNumber("count", 100))),
-            (int) Math.min(Integer.MAX_VALUE, call.wholeNumber("body_bytes", BODY_BYTES)));
+            text.isEmpty() ? bodyBytes : Integer.MAX_VALUE);
     return services.stream(call.user(), call.vhost(), call.path("queue"))
         .peek(call.query("from"), options)
-        .thenApply(
-            page ->
-                new MessagesView(
-                    page.messages().stream().map(this::describe).toList(),
-                    page.next() == 0 ? null : page.next()));
+        .thenApplyAsync(
+            page -> {
+              TextSearch search = new TextSearch(text);
+              return new MessagesView(
+                  page.messages().stream()
+                      .filter(one -> text.isEmpty() || has(one.getDelivery().getMessage(), search))
+                      .map(one -> describe(one, bodyBytes))
+                      .toList(),
+                  page.next() == 0 ? null : page.next(),
+                  text.isEmpty() ? null : page.messages().size());
+            },
+            services.executor());
+  }
+
+  private boolean has(Message message, TextSearch search) {
+    return search.isIn(message.getRoutingKey())
+        || search.isIn(Json.of(properties(message)).toString())
+        || search.isIn(message.getBody());
   }
 
   private CompletableFuture<CancelledView> cancelDelayed(Call call) {
@@ -165,11 +184,11 @@ record MessageResource(Services services) implements Routes.Resource {
         .thenApply(CancelledView::new);
   }
 
-  private Peeked describe(PeekedMessage peeked) {
+  private Peeked describe(PeekedMessage peeked, int bodyBytes) {
     Delivery delivery = peeked.getDelivery();
     Message message = delivery.getMessage();
     int node = peeked.getConsumerNode();
-    ByteString body = message.getBody();
+    ByteString body = message.getBody().substring(0, Math.min(message.getBody().size(), bodyBytes));
     ByteString text = body.size() < peeked.getBodyBytes() ? withoutCutCharacter(body) : body;
     return new Peeked(
         delivery.getPosition(),
