@@ -87,8 +87,8 @@ function App() {
   }
   return (
     <Shell groups={menu(screen, (tag) => hasTag(me, tag))} user={me.name} onLogOut={logOut}>
-      <UndoBar />
       <Freshness />
+      <UndoBar />
       <Screen names={names} me={me} />
     </Shell>
   )

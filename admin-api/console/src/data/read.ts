@@ -9,8 +9,8 @@ const EVERY_MS = 5000
 /** After an outage. */
 export const RETRY_MS = 2000
 
-/** While keys follow each other faster, the node is not asked. */
-const TYPING_MS = 200
+/** If a user types faster than the node replies, the node is asked only after such a pause. */
+const TYPING_MS = 150
 
 export type Read = <R extends Route, Given extends Parts<R>>(route: R, parts: Given & Parts<R>) => Promise<Reply<R, 'get', Given>>
 
@@ -60,12 +60,8 @@ export async function attempt<T>(key: unknown[], signal: AbortSignal, load: (rea
  */
 export function useLoad<T>(key: unknown[] | null, load: (read: Read, last?: T) => Promise<T>, { everyMs = EVERY_MS, subject }: Options = {}): Shown<T> {
   const queryKey = key ?? ['nothing']
-  const changedAt = useRef<number | null>(null)
-  const typing = useMemo(() => {
-    const isFast = changedAt.current !== null && performance.now() - changedAt.current < TYPING_MS
-    changedAt.current = changedAt.current === null ? -Infinity : performance.now()
-    return { untilMs: isFast ? performance.now() + TYPING_MS : 0 }
-  }, [hashKey(queryKey)])
+  const isWaiting = useRef(false)
+  const notBefore = useMemo(() => (isWaiting.current ? performance.now() + TYPING_MS : 0), [hashKey(queryKey)])
   const { data, isPlaceholderData } = useQuery<Reading<T>>({
     queryKey,
     enabled: key !== null,
@@ -74,8 +70,8 @@ export function useLoad<T>(key: unknown[] | null, load: (read: Read, last?: T) =
     refetchInterval: ({ state }) => (isOutage(state.data?.error) ? RETRY_MS : everyMs),
     refetchOnWindowFocus: everyMs !== false,
     queryFn: async ({ signal }) => {
-      if (typing.untilMs > performance.now()) {
-        await new Promise((resume) => setTimeout(resume, typing.untilMs - performance.now()))
+      if (notBefore > performance.now()) {
+        await new Promise((resume) => setTimeout(resume, notBefore - performance.now()))
       }
       const reading = await attempt(queryKey, signal, load)
       if (isLoginMissing(reading.error)) {
@@ -84,6 +80,7 @@ export function useLoad<T>(key: unknown[] | null, load: (read: Read, last?: T) =
       return reading
     },
   }, cache)
+  isWaiting.current = key !== null && (data === undefined || isPlaceholderData)
   return { value: data?.value, error: data && !isOld(data) ? data.error : undefined, isPrevious: isPlaceholderData }
 }
 

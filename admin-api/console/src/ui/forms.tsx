@@ -71,6 +71,9 @@ export const Check = ({ label, value, onValue, disabled }: { label: ComponentChi
 /** Puts fields side by side while there is room. */
 export const Row = ({ children }: { children: ComponentChildren }) => <div class="row">{children}</div>
 
+/** The node can reply between the two clicks of a double click. */
+const ignoreSecondClick = (event: MouseEvent) => event.detail > 1 && event.preventDefault()
+
 /** A form that says what went wrong, or what is done, and cannot be sent twice at a time. */
 export function Form({ action, submit, danger, children, onCancel }: {
   action: () => Promise<string | void>
@@ -105,7 +108,7 @@ export function Form({ action, submit, danger, children, onCancel }: {
       {children}
       <Problem error={state.error} />
       <div class="actions">
-        <button type="submit" class={danger ? 'danger' : 'main'} aria-disabled={state.isBusy}>{submit}</button>
+        <button type="submit" class={danger ? 'danger' : 'main'} aria-disabled={state.isBusy} onClick={ignoreSecondClick}>{submit}</button>
         {onCancel && <button ref={cancel} type="button" autofocus={isQuestion} onClick={() => onCancel()}>Cancel</button>}
         <output>{state.isBusy ? 'In progress …' : state.done}</output>
       </div>

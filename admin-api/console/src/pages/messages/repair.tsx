@@ -1,32 +1,26 @@
-import { useEffect, useState } from 'preact/hooks'
-import { type Parts, type Schema, change } from '../data/api'
-import { count, plural } from '../format'
-import { Dialog, Form, Problem, Text } from '../ui'
-import { offerUndo } from './undo'
+import { useState } from 'preact/hooks'
+import { type Parts, type Schema, change, useOnce } from '../../data/api'
+import { count, plural } from '../../format'
+import { Dialog, Form, Notice, Problem, Text } from '../../ui'
+import { offerUndo } from '../undo'
+import { MESSAGES, type QueuePath } from './listing'
 
-/** Positions, or all messages of a queue. */
-export type Chosen = Set<number> | 'all'
-
-/** A node takes no more in one call. */
-export const MAX_CHOSEN = 1000
-
-const MESSAGES = '/quorate/v1/queues/{vhost}/{queue}/messages'
-
-const ACTIONS = {
+export const ACTIONS = {
   retry: { verb: 'Retry', done: 'retried', effect: 'Each dead letter goes back to the queue that has dropped it.' },
   move: { verb: 'Move', done: 'moved', effect: 'They are ready at once, at the end of that queue. None is lost or doubled.' },
   delete: { verb: 'Delete', done: 'deleted', effect: 'They do not become dead letters.' },
 }
 
-type Action = keyof typeof ACTIONS
-type Request = Exclude<Parts<`${typeof MESSAGES}/move`, 'post'>['body'], string | undefined> extends infer Move ? Partial<Move> : never
+export type Action = keyof typeof ACTIONS
+type Fields<Of extends Action> = Exclude<Parts<`${typeof MESSAGES}/${Of}`, 'post'>['body'], string | undefined>
+type Request = Partial<Fields<'move'> & Fields<'delete'>>
 type Result = Schema<'Repair'>
 
 const MAX_NAMED = 20
 
 /** Calls until nothing is left, or `onPart` returns false, and adds up the replies. */
-async function repair(action: Action, path: { vhost: string; queue: string }, request: Request, onPart: (sum: Result) => boolean = () => true) {
-  const post = (body: Request & { deletion_ms?: number }) => change('post', `${MESSAGES}/${action}`, { path, body })
+async function repair(action: Action, path: QueuePath, request: Request, onPart: (sum: Result) => boolean = () => true) {
+  const post = (body: Request) => change('post', `${MESSAGES}/${action}`, { path, body })
   let sum = await post(request)
   while (onPart(sum) && sum.next_position) {
     const part = await post({ ...request, from_position: sum.next_position, last_position: sum.last_position, deletion_ms: sum.deletion_ms })
@@ -53,23 +47,24 @@ const Details = ({ result }: { result: Result }) =>
     </ul>
   )
 
-function Repair({ vhost, queue, action, chosen, onClose }: { vhost: string; queue: string; action: Action; chosen: Chosen; onClose: (isTried: boolean) => void }) {
+/**
+ * Says what a repair would do, and then what it has done.
+ *
+ * @param positions missing for all messages of the queue
+ */
+export function Repair({ path, action, positions, onClose }: { path: QueuePath; action: Action; positions?: number[]; onClose: (isTried: boolean) => void }) {
   const { verb, done, effect } = ACTIONS[action]
-  const path = { vhost, queue }
-  const messages = chosen === 'all' ? { all: true } : { positions: [...chosen] }
+  const { queue } = path
+  const messages = positions ? { positions } : { all: true }
   const [to, setTo] = useState('')
-  const [plan, setPlan] = useState<Result>()
   const [result, setResult] = useState<Result>()
-  const [error, setError] = useState<Error>()
   const [run] = useState({ isTried: false, isClosed: false })
-  useEffect(() => {
-    // a move has no target yet, and takes what a deletion would
-    repair(action === 'move' ? 'delete' : action, path, { ...messages, plan: true }).then(setPlan, setError)
-  }, [])
+  // a move has no target yet, and takes what a deletion would
+  const { value: plan, error } = useOnce(() => repair(action === 'move' ? 'delete' : action, path, { ...messages, plan: true }))
   const send = async () => {
     run.isTried = true
     // messages that have come since the count are not among those agreed to
-    await repair(action, path, { ...messages, to: action === 'move' ? to : undefined, last_position: chosen === 'all' ? plan!.last_position : 0 }, (sum) => {
+    await repair(action, path, { ...messages, to: action === 'move' ? to : undefined, last_position: positions ? 0 : plan!.last_position }, (sum) => {
       setResult(sum)
       if (sum.undo) {
         offerUndo(`Deleted ${plural(sum.messages, 'message')} of ${queue}.`, [sum.undo])
@@ -86,7 +81,7 @@ function Repair({ vhost, queue, action, chosen, onClose }: { vhost: string; queu
   return (
     <Dialog title={`${verb} messages`} onClose={close}>
       <p class="quiet">Of the queue <bdi>{queue}</bdi>. {!isComplete && effect}</p>
-      {action === 'delete' && plan && !result && (plan.undo?.obstacle ? <p class="problem">This cannot be undone, because {plan.undo.obstacle}.</p> : <p>They go to the trash.</p>)}
+      {action === 'delete' && plan && !result && (plan.undo?.obstacle ? <Notice severity="critical">This cannot be undone, because {plan.undo.obstacle}.</Notice> : <p>They go to the trash.</p>)}
       <Problem error={error} />
       <p role="status">{result ? `${plural(result.messages, 'message')} ${done}${isComplete ? '.' : ' so far.'}` : !plan ? !error && 'Counting messages …' : plan.messages === 0 && `No message can be ${done}.`}</p>
       {shown && <Details result={shown} />}
@@ -98,32 +93,5 @@ function Repair({ vhost, queue, action, chosen, onClose }: { vhost: string; queu
         (plan || error) && <div class="actions"><button type="button" ref={(button) => button?.focus()} onClick={close}>Close</button></div>
       )}
     </Dialog>
-  )
-}
-
-/**
- * What can be done with chosen messages.
- *
- * @param total the messages in the queue
- */
-export function Selection({ vhost, queue, chosen, total, onChosen, onChanged }: { vhost: string; queue: string; chosen: Chosen; total: number; onChosen: (chosen: Chosen) => void; onChanged: () => void }) {
-  const [action, setAction] = useState<Action>()
-  const close = (isTried: boolean) => {
-    setAction(undefined)
-    if (isTried) {
-      onChosen(new Set())
-      onChanged()
-    }
-  }
-  return chosen !== 'all' && chosen.size === 0 ? null : (
-    <>
-      <div class="bar selected" role="group" aria-label="Selected messages">
-        <strong>{chosen === 'all' ? 'The whole queue is' : count(chosen.size)} selected</strong>
-        {(Object.keys(ACTIONS) as Action[]).map((one) => <button key={one} type="button" onClick={() => setAction(one)}>{ACTIONS[one].verb}<span class="hidden"> the selected messages</span> …</button>)}
-        {chosen !== 'all' && total > chosen.size && <button type="button" onClick={() => onChosen('all')}>Select the whole queue</button>}
-        <button type="button" onClick={() => onChosen(new Set())}>Select none</button>
-      </div>
-      {action && <Repair vhost={vhost} queue={queue} action={action} chosen={chosen} onClose={close} />}
-    </>
   )
 }

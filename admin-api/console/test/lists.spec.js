@@ -1,0 +1,52 @@
+// Long lists, and the addresses of pages.
+import { api, button, expect, test } from './fixtures.js'
+
+const names = (prefix, count) => Array.from({ length: count }, (_, i) => prefix + String(i).padStart(4, '0'))
+
+const declare = (queues) => api('POST', 'definitions/%2F', { queues: queues.map((name) => ({ name, durable: true, arguments: {} })) })
+
+const queueLink = (page, name) => page.getByRole('link', { name, exact: true })
+
+test('an address with a stray percent sign gets a message', async ({ page, open }) => {
+  await open('queues/%2F/100%')
+  await expect(page.getByRole('heading', { name: '100%' })).toBeVisible()
+  await expect(page.getByRole('main')).toContainText(/does not exist|no queue/)
+})
+
+test('all rows of a filter are selected and deleted, also those out of sight', async ({ page, open }) => {
+  await declare(names('doomed.', 150))
+  await open('queues?filter=doomed.')
+  await expect(queueLink(page, 'doomed.0000')).toBeVisible()
+  await page.getByLabel('Select all queues').check()
+  await expect(page.getByText('150 selected')).toBeVisible()
+  await page.evaluate(() => scrollTo(0, document.documentElement.scrollHeight))
+  await expect(queueLink(page, 'doomed.0149')).toBeVisible()
+  await button(page, 'Delete …').click()
+  await button(page, 'Delete 150 queues').click()
+  await expect(page.getByText('No queues match the filter.')).toBeVisible()
+})
+
+test('a list of 5,000 queues has and asks for only the rows in sight, and Back returns to them', async ({ page, open }) => {
+  await declare(names('many.', 5000))
+  const asked = new Set()
+  page.on('request', (request) => {
+    const { pathname, searchParams } = new URL(request.url())
+    if (pathname === '/api/queues') {
+      asked.add(`page ${searchParams.get('page')} of ${searchParams.get('page_size')} rows`)
+    }
+  })
+  await open('queues')
+  await expect(page.getByRole('table', { name: 'Queues' })).toHaveAttribute('aria-rowcount', '5001')
+  await page.evaluate(() => scrollTo(0, 3050 * 34))
+  await expect(queueLink(page, 'many.3055')).toBeInViewport()
+  expect(await page.getByRole('row').count()).toBeLessThan(50)
+  expect([...asked]).toEqual(['page 1 of 100 rows', 'page 31 of 100 rows'])
+
+  await queueLink(page, 'many.3055').click()
+  await expect(page.getByRole('heading', { name: 'many.3055' })).toBeInViewport()
+  await page.goBack()
+  await expect(queueLink(page, 'many.3055')).toBeInViewport()
+
+  await page.getByRole('searchbox').fill('many.4999')
+  await expect(queueLink(page, 'many.4999')).toBeInViewport()
+})

@@ -1,0 +1,100 @@
+// What the console shows while its node, or the leader of a queue, does not reply.
+import { HOME, api, button, cluster, expect, logIn, test } from './fixtures.js'
+
+const OTHERS = [1, 2, 3].filter((node) => node !== HOME)
+
+/** Declares a queue with three messages, whose leader is another node than that of the console. Returns that node. */
+async function fillElsewhere(connect, queue) {
+  const channel = await connect()
+  await channel.assertQueue(queue)
+  for (const body of ['one', 'two', 'three']) {
+    channel.sendToQueue(queue, Buffer.from(body))
+  }
+  await channel.waitForConfirms()
+  const { groups, nodes } = await api('GET', 'quorate/v1/cluster')
+  for (const group of groups.filter((one) => one.id >= 0 && one.leader === HOME)) {
+    await api('PUT', `quorate/v1/groups/${group.id}/leader`, { node: OTHERS[0] })
+  }
+  const { leader } = await api('GET', `queues/%2F/${queue}`)
+  return nodes.find((node) => node.name === leader).id
+}
+
+test('a frozen node makes the page old, and its return makes it current', async ({ page, open, check }) => {
+  await open('overview')
+  await expect(page.getByText('All 3 nodes work')).toBeVisible()
+
+  await cluster.freeze(HOME)
+  await expect(page.getByRole('alert')).toHaveText(/^The node does not reply\. This page has not been current since \d\d:\d\d:\d\d\.$/)
+  await expect(page.getByRole('main')).not.toContainText(/nodes? works?/)
+  await expect(page.getByRole('heading', { name: 'Needs attention' })).toBeVisible()
+  expect(await page.getByRole('heading', { level: 1 }).evaluate((heading) => getComputedStyle(heading.closest('main > *')).filter)).toContain('grayscale')
+  await check('old-overview')
+
+  await cluster.thaw(HOME)
+  await expect(page.getByText('The node does not reply.')).toHaveCount(0)
+  await expect(page.getByText('All 3 nodes work')).toBeVisible()
+})
+
+test('a killed node gets one statement, and Log out works without it', async ({ page, open, baseURL }) => {
+  // the session is at another node, so that it outlives this one
+  await page.goto((await cluster.node(OTHERS[0])).api)
+  await logIn(page)
+  const [cookie] = await page.context().cookies()
+  const whoami = async () => (await fetch(`${(await cluster.node(OTHERS[0])).api}/api/whoami`, { headers: { Cookie: `${cookie.name}=${cookie.value}`, 'X-Quorate-Console': '1' } })).status
+  await page.context().addCookies([{ name: cookie.name, value: cookie.value, url: baseURL, httpOnly: true, sameSite: 'Strict' }])
+  await page.goto('/#/cluster')
+  await expect(page.getByText('All 3 nodes work')).toBeVisible()
+
+  await cluster.kill(HOME)
+  await expect(page.getByRole('alert')).toHaveText(/^The node does not reply\. This page/)
+  await expect(page.getByRole('main')).not.toContainText(/nodes? works?/)
+  await button(page, 'Log out').click()
+  await expect(page.getByLabel('Password')).toBeVisible()
+  await expect(page.getByRole('alert')).toHaveText('The node does not reply.')
+
+  await cluster.heal()
+  await expect(page.getByRole('alert')).toHaveCount(0)
+  await expect(page.getByLabel('Password')).toBeVisible()
+  expect(await page.context().cookies(baseURL)).toEqual([])
+  await expect.poll(whoami).toBe(401)
+  await open('overview')
+})
+
+test('a repair whose dialog is open outlives the leader of its queue', async ({ page, open, connect }) => {
+  const leader = await fillElsewhere(connect, 'leaderless')
+  await api('PUT', 'queues/%2F/rescued', { durable: true })
+  await open('queues/%2F/leaderless/messages')
+  await page.getByLabel('Select message 1', { exact: true }).check()
+  await button(page, 'Move the selected messages …').click()
+  await page.getByLabel('To the queue').fill('rescued')
+
+  await cluster.kill(leader)
+  await button(page, 'Move 1 message').click()
+  await expect(page.getByText('1 message moved.')).toBeVisible()
+  await button(page, 'Close').click()
+  await expect(page.locator('summary code')).toHaveText(['two', 'three'])
+  await expect.poll(async () => (await api('GET', 'queues/%2F/rescued')).messages).toBe(1)
+})
+
+test('a silent shard makes the list of messages old, and never empty', async ({ page, open, connect }) => {
+  await fillElsewhere(connect, 'silent')
+  await open('queues/%2F/silent/messages')
+  await page.getByLabel('Select message 1', { exact: true }).check()
+
+  for (const node of OTHERS) {
+    await cluster.freeze(node)
+  }
+  await expect(page.getByRole('alert')).toContainText('This page has not been current since', { timeout: 90_000 })
+  await expect(page.locator('summary code')).toHaveText(['one', 'two', 'three'])
+  await button(page, 'Delete the selected messages …').click()
+  await expect(page.getByRole('dialog').getByRole('alert')).toBeVisible({ timeout: 90_000 })
+  await expect(button(page, 'Delete 1 message')).toHaveCount(0)
+  await button(page, 'Close').click()
+
+  await cluster.heal()
+  await expect(page.getByRole('alert')).toHaveCount(0)
+  await button(page, 'Delete the selected messages …').click()
+  await button(page, 'Delete 1 message').click()
+  await button(page, 'Close').click()
+  await expect(page.locator('summary code')).toHaveText(['two', 'three'])
+})
