@@ -27,7 +27,7 @@ HISTORY = "lengths_age=600&lengths_incr=10&msg_rates_age=600&msg_rates_incr=10"
 OVERVIEW = [
     ("overview?" + HISTORY, 5),
     ("quorate/v1/cluster", 5),
-    ("queues?busiest=true&filter=problem%3Ayes&page=1&page_size=50&sort=messages&sort_reverse=true&columns=name%2Cvhost%2Cproblem", 15),
+    ("quorate/v1/queue-problems?busiest=true", 10),
 ]
 QUEUES = [
     ("queues?columns=name,vhost,consumers,messages,messages_details,messages_ready,messages_ready_details,messages_unacknowledged,message_stats,state"

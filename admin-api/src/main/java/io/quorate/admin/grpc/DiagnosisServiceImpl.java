@@ -6,6 +6,7 @@ import io.quorate.admin.service.Services;
 import io.quorate.admin.service.diagnosis.ClusterAudit;
 import io.quorate.admin.service.diagnosis.ClusterReport;
 import io.quorate.admin.service.diagnosis.Doctor;
+import io.quorate.admin.service.diagnosis.ProblemGroups;
 import io.quorate.admin.service.flows.Flows;
 import io.quorate.admin.service.map.Cartographer;
 import io.quorate.admin.service.stories.MessageSearch;
@@ -33,6 +34,10 @@ record DiagnosisServiceImpl(Services services) implements Methods.Service {
             DiagnosisServiceGrpc.getFindMessagesMethod(),
             (request, call) ->
                 new MessageSearch(services, call.user(), call.gathering()).find(queryOf(request)))
+        .add(
+            DiagnosisServiceGrpc.getListQueueProblemsMethod(),
+            (request, call) ->
+                ProblemGroups.of(services.queuesVisibleTo(call.user()), services, call.gathering()))
         .add(DiagnosisServiceGrpc.getListFlowsMethod(), this::listFlows)
         .addCopying(
             DiagnosisServiceGrpc.getGetMapMethod(),

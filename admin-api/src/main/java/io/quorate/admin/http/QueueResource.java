@@ -14,6 +14,9 @@ import io.quorate.admin.service.QueueFilter;
 import io.quorate.admin.service.QueueStatsCollector;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.Undecided;
+import io.quorate.admin.service.diagnosis.ProblemGroups;
+import io.quorate.admin.service.diagnosis.Urgency;
+import io.quorate.admin.v1.ListQueueProblemsResponse;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.api.catalog.DefinitionName;
@@ -134,6 +137,13 @@ record QueueResource(Services services, History history, BulkyCalls lists)
     addList(routes, "/queues", "queues of all virtual hosts");
     addList(routes, "/queues/detailed", "the same");
     addList(routes, "/queues/:vhost", "queues of a virtual host");
+    routes
+        .get(
+            "/quorate/v1/queue-problems",
+            Operation.LIST_QUEUE_PROBLEMS,
+            "the problems of queues in groups, the most urgent first")
+        .query("busiest boolean")
+        .oneLater(ListQueueProblemsResponse.class, this::listProblems);
     String one = "/queues/:vhost/:queue";
     routes
         .get(one, Operation.GET_QUEUE, "a queue")
@@ -173,7 +183,7 @@ record QueueResource(Services services, History history, BulkyCalls lists)
             .toList();
     QueueView.Factory views = new QueueView.Factory(call, history);
     Undecided undecided = new Undecided(call.gathering());
-    return (call.flag("busiest") && queues.size() > FEW ? busiest(queues) : completedFuture(queues))
+    return candidates(call, queues)
         .thenCompose(
             candidates -> services.stats().filter(candidates, filter, call.statsMs(), undecided))
         .thenCompose(
@@ -194,6 +204,16 @@ record QueueResource(Services services, History history, BulkyCalls lists)
                     .reply(undecided::names));
   }
 
+  private CompletableFuture<ListQueueProblemsResponse> listProblems(Call call) {
+    return candidates(call, services.queuesVisibleTo(call.user()))
+        .thenCompose(queues -> ProblemGroups.of(queues, services, call.gathering()));
+  }
+
+  private CompletableFuture<List<QueueDefinition>> candidates(
+      Call call, List<QueueDefinition> queues) {
+    return call.flag("busiest") && queues.size() > FEW ? busiest(queues) : completedFuture(queues);
+  }
+
   /** Whether the reply shows or is sorted by something that only the leader of a queue knows. */
   private static boolean needsFigures(Call call) {
     return call.query("columns").isEmpty()
@@ -205,9 +225,13 @@ record QueueResource(Services services, History history, BulkyCalls lists)
     return needsFigures(call) ? call.gathering() : new Gathering(call.statsMs());
   }
 
-  /** Null if the queues are not sorted by a figure. */
+  /** Null if the queues are sorted neither by a figure nor by their problems. */
   private @Nullable Function<List<QueueDefinition>, CompletableFuture<List<@Nullable JsonElement>>>
       keys(Call call, Undecided undecided) {
+    if (call.query("sort").equals("problem")) {
+      return queues ->
+          describe(call, queues, one -> Json.of(Urgency.rankOf(one, services.problems())));
+    }
     ToDoubleFunction<QueueStats> figure = FIGURES.get(call.query("sort"));
     if (figure == null) {
       return null;

@@ -7,9 +7,11 @@ import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.problems.QueueProblem;
 import io.quorate.raftqueue.api.problems.QueueProblems;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -168,8 +170,8 @@ public final class QueueFilter {
       return;
     }
     if (field.equals("problem")) {
-      boolean isYes = isFirst(word, value, "yes", "no");
-      states.add(queue -> (queue.problems(problems).isEmpty() != isYes) == isWanted);
+      Predicate<List<QueueProblem>> condition = problemCondition(word, value);
+      states.add(queue -> condition.test(queue.problems(problems)) == isWanted);
       return;
     }
     Function<QueueDefinition, @Nullable String> text =
@@ -179,6 +181,21 @@ public final class QueueFilter {
           default -> this::policy;
         };
     definitions.add(queue -> value.equals(text.apply(queue)) == isWanted);
+  }
+
+  private static Predicate<List<QueueProblem>> problemCondition(String word, String value) {
+    if (value.equals("yes") || value.equals("no")) {
+      return found -> found.isEmpty() == value.equals("no");
+    }
+    List<String> kinds =
+        Arrays.stream(QueueProblem.Kind.values()).map(QueueProblem.Kind::label).toList();
+    if (!kinds.contains(value)) {
+      throw new RefusedException(
+          Reason.COMMAND_INVALID,
+          "invalid filter '%s': expected yes, no or one of %s, got '%s'"
+              .formatted(word, String.join(", ", kinds), value));
+    }
+    return found -> found.stream().anyMatch(one -> one.kind().label().equals(value));
   }
 
   private static boolean isFirst(String word, String value, String first, String second) {

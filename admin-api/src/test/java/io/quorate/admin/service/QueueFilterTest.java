@@ -80,6 +80,9 @@ class QueueFilterTest {
     "state!=running, false",
     "problem:yes, true",
     "problem:no, false",
+    "problem:no_consumer, true",
+    "problem:paused, false",
+    "problem!=paused, true",
     "eu ORD, true",
     "eu us, false",
     "orders:eu, true",
@@ -114,7 +117,8 @@ class QueueFilterTest {
         "redy>1 | expected one of bytes, consumers, in, messages, oldest, out, ready, unacked, got 'redy'",
         "vhost>a | expected vhost:VALUE or vhost!=VALUE",
         "state:up | expected down, paused or running, got 'up'",
-        "problem:some | expected yes or no, got 'some'"
+        "problem:some | expected yes, no or one of unavailable, paused, no_consumer",
+        "internal:some | expected yes or no, got 'some'"
       })
   void anInvalidConditionSaysWhatIsExpected(String filter, String expected) {
     assertThatThrownBy(() -> parse(filter)).hasMessageContaining(expected);

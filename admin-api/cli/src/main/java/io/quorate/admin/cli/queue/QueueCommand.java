@@ -24,8 +24,11 @@ import io.quorate.admin.v1.DeclareQueueRequest;
 import io.quorate.admin.v1.DeclareQueueResponse;
 import io.quorate.admin.v1.DeleteQueueRequest;
 import io.quorate.admin.v1.DeleteQueueResponse;
+import io.quorate.admin.v1.DiagnosisServiceGrpc;
 import io.quorate.admin.v1.GetQueueRequest;
 import io.quorate.admin.v1.GetQueueResponse;
+import io.quorate.admin.v1.ListQueueProblemsRequest;
+import io.quorate.admin.v1.ListQueueProblemsResponse;
 import io.quorate.admin.v1.ListQueuesRequest;
 import io.quorate.admin.v1.ListQueuesResponse;
 import io.quorate.admin.v1.MessageServiceGrpc;
@@ -93,7 +96,8 @@ public final class QueueCommand extends CommandGroup {
                 "Only queues for which all of these hold, such as 'ready>1000 consumers=0'.",
                 "Figures with >, <, >=, <=, = or !=: messages, ready, unacked, consumers, bytes, in"
                     + " and out (messages per second), oldest (seconds).",
-                "Texts with : or !=: vhost, type, policy, state (running, paused, down).",
+                "Texts with : or !=: vhost, type, policy, state (running, paused, down), problem"
+                    + " (yes, no, or a kind such as no_consumer).",
                 "Another word is a part of the name."
               })
           String filter,
@@ -162,6 +166,23 @@ public final class QueueCommand extends CommandGroup {
   static long messages(Queue queue) {
     QueueStats stats = queue.getStats();
     return stats.getReady() + stats.getUnacked() + stats.getDelayed() + stats.getDeadLetters();
+  }
+
+  @Command(
+      name = "problems",
+      description = {
+        "Show the queues that need attention, with equal problems in one group.",
+        "",
+        "The most severe problem comes first. Among equally severe ones, queues that grow or lose"
+            + " messages come before those that rest. A group names its five most urgent queues."
+      },
+      footer = {"  quorate queue problems"})
+  void problems() {
+    ListQueueProblemsResponse reply =
+        root.call(
+            DiagnosisServiceGrpc.getListQueueProblemsMethod(),
+            ListQueueProblemsRequest.getDefaultInstance());
+    root.print(reply, out -> ProblemText.print(reply, out));
   }
 
   @Command(
