@@ -1,13 +1,12 @@
 import type { ComponentChildren } from 'preact'
 import { type ClusterHealth, useFreshness } from '../data/api'
-import { plural } from '../format'
+import { count, plural } from '../format'
 import { link } from '../route'
-
-/** The most urgent comes first. */
-const SEVERITIES = ['critical', 'degraded', 'warning', 'info']
+import { Badge, Notice, type Tone, toneOf } from '../ui'
 
 /** Something that a person should look at. The nodes decide how severe it is. */
 export interface Concern {
+  kind: string
   severity: string
   text: string
   href: string
@@ -19,12 +18,11 @@ const PLACES: Record<string, [string, string]> = {
   bridge_failed: ['bridges', 'Bridge'],
   disk_filling: ['cluster', 'Disk'],
   messages_in_trash: ['trash', 'Trash'],
+  queue_late: ['queues', 'Queue'],
   stream_consumer_stuck: ['queues', 'Stream'],
 }
 
 const capitalize = (text: string) => text[0].toUpperCase() + text.slice(1)
-
-export const worstFirst = (concerns: Concern[]) => [...concerns].sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
 
 export function clusterConcerns(cluster: ClusterHealth | undefined): Concern[] {
   const known = cluster?.named_problems ?? []
@@ -34,22 +32,39 @@ export function clusterConcerns(cluster: ClusterHealth | undefined): Concern[] {
   const changes = (cluster?.problems ?? []).filter((text) => !known.some((one) => one.text === text)).map((text) => ({ kind: '', severity: 'warning' as const, text }))
   return [...known.filter((one) => one.severity !== 'info' && one.kind !== 'messages_in_trash'), ...inTrash, ...changes].map(({ kind, severity, text }) => {
     const [screen, name] = PLACES[kind] ?? ['cluster', 'Cluster']
-    return { severity, text: capitalize(text), href: link(screen), link: name }
+    return { kind, severity, text: capitalize(text), href: link(screen), link: name }
   })
 }
 
-export const Concerns = ({ items, children }: { items: Concern[]; children?: ComponentChildren }) => (
-  <ul class="concerns">
-    {items.map((one) => (
-      <li key={one.href + one.text}><span class={'severity ' + one.severity}>{capitalize(one.severity)}</span> <a href={one.href}>{one.link}</a> <span>{one.text}</span></li>
-    ))}
-    {children}
-  </ul>
+/** A row of the list. Its children say where the problem is. */
+export const ConcernRow = ({ severity, children }: { severity: string; children: ComponentChildren }) => (
+  <li class="concern">
+    <Badge severity={toneOf(severity)}>{capitalize(severity)}</Badge>
+    <div>{children}</div>
+  </li>
+)
+
+/** Problems of the cluster. Equal ones, such as one in each shard, are folded behind the first. */
+export const ClusterConcern = ({ alike: [first, ...others] }: { alike: Concern[] }) => (
+  <ConcernRow severity={first.severity}>
+    <p><a href={first.href}>{first.link}</a> <span>{first.text}</span></p>
+    {others.length > 0 && (
+      <details>
+        <summary>{count(others.length)} more of this kind</summary>
+        {others.map((one) => <p key={one.text}>{one.text}</p>)}
+      </details>
+    )}
+  </ConcernRow>
+)
+
+/** Each problem in a row of its own. */
+export const Concerns = ({ items }: { items: Concern[] }) => (
+  <ul class="concerns">{items.map((one) => <ClusterConcern key={one.text} alike={[one]} />)}</ul>
 )
 
 /** Problems that are only information. */
 export const Notices = ({ cluster }: { cluster: ClusterHealth | undefined }) => (
-  <>{cluster?.named_problems.filter((one) => one.severity === 'info').map((one) => <p class="quiet" key={one.text}>Notice: {one.text}</p>)}</>
+  <>{cluster?.named_problems.filter((one) => one.severity === 'info').map((one) => <Notice key={one.text} severity="info">{capitalize(one.text)}</Notice>)}</>
 )
 
 function sentence({ health, nodes, nodes_to_lose: spare }: ClusterHealth) {
@@ -64,8 +79,10 @@ function sentence({ health, nodes, nodes_to_lose: spare }: ClusterHealth) {
   }
 }
 
+const TONES: Record<string, Tone> = { ok: 'ok', degraded: 'degraded' }
+
 /** An old page must not say that the cluster works. */
 export function HealthLine({ cluster }: { cluster: ClusterHealth | undefined }) {
   const { outage } = useFreshness()
-  return cluster && !outage ? <p class={'health ' + cluster.health} role="status">{sentence(cluster)}</p> : null
+  return cluster && !outage ? <Notice severity={TONES[cluster.health] ?? 'critical'} role="status">{sentence(cluster)}</Notice> : null
 }

@@ -1,65 +1,111 @@
-import { type Me, hasTag, useRead } from '../data/api'
-import { Concerns, HealthLine, Notices, clusterConcerns, worstFirst } from './concerns'
-import { count, ifKnown, rate } from '../format'
-import { Chart, Figure, Problem, Section, rateRows, rows, useRange } from '../ui'
-import { FindQueue, nameOf } from './queues'
-import { link } from '../route'
+import { MoveRight, TrendingDown, TrendingUp } from 'lucide-preact'
+import { type Me, type Rate, type Schema, hasTag, useRead } from '../data/api'
+import { count, ifKnown, plural, rate } from '../format'
+import { Button, Chart, Figure, FigureRow, PageHeader, Problem, Section, rateRows, rows, trend, useRange } from '../ui'
+import { Attention } from './attention'
+import { HealthLine, Notices } from './concerns'
+import { Nodes } from './nodes'
+import { FindQueue } from './queues'
 
-/** Of many queues, the nodes look at the busiest and the longest ones. */
-const WITH_PROBLEM = { busiest: true, filter: 'problem:yes', page: 1, page_size: 50, sort: 'messages', sort_reverse: true, columns: 'name,vhost,problem,problem_severity' }
+type Totals = Schema<'Overview'>
+
+const valuesOf = (samples: number[][]) => samples.map((sample) => sample[1])
+
+/** @param direction positive if the figure rises, and 0 if it stays */
+function Change({ direction, children }: { direction: number; children: string }) {
+  const Icon = direction > 0 ? TrendingUp : direction < 0 ? TrendingDown : MoveRight
+  return <><Icon aria-hidden="true" />{children}</>
+}
+
+/** A rate within this share of its mean counts as steady. */
+const STEADY = 0.1
+
+/** A rate, beside its mean in the range of the charts. */
+function Throughput({ name, figure }: { name: string; figure?: Rate }) {
+  const history = valuesOf(rateRows([figure]))
+  const mean = history.reduce((sum, one) => sum + one, 0) / history.length
+  const excess = (figure?.rate ?? 0) - mean
+  const note = history.length > 0 && <Change direction={Math.abs(excess) > STEADY * mean ? excess : 0}>{`mean ${rate(mean)}`}</Change>
+  return <Figure name={name} value={ifKnown(figure?.rate, rate)} note={note} history={history} />
+}
+
+function Backlog({ name, messages, figure }: { name: string; messages?: number; figure?: Rate }) {
+  const change = trend(messages, figure?.rate)
+  const history = valuesOf(rows([figure]))
+  const note = history.length > 0 && <Change direction={change ? figure!.rate : 0}>{change || 'steady'}</Change>
+  return <Figure name={name} value={ifKnown(messages)} note={note} history={history} />
+}
+
+function Tiles({ totals: { message_stats: stats, queue_totals: queued, object_totals: objects }, seesAll }: { totals: Totals; seesAll: boolean }) {
+  return (
+    <FigureRow>
+      {seesAll && <Throughput name="Published" figure={stats.publish_details} />}
+      {seesAll && <Throughput name="Delivered" figure={stats.deliver_get_details} />}
+      <Backlog name="Ready" messages={queued.messages_ready} figure={queued.messages_ready_details} />
+      <Backlog name="Unacknowledged" messages={queued.messages_unacknowledged} figure={queued.messages_unacknowledged_details} />
+      <Figure name="Queues" value={count(objects.queues)} href="#/queues" note={objects.consumers !== undefined && plural(objects.consumers, 'consumer')} />
+      {seesAll && <Figure name="Connections" value={count(objects.connections)} href="#/connections" note={plural(objects.channels, 'channel')} />}
+    </FigureRow>
+  )
+}
+
+/** What to do first, while there is no queue. */
+function FirstSteps({ totals, me }: { totals: Totals; me: Me }) {
+  const own = totals.listeners.filter((one) => one.node === totals.node)
+  const listener = own.find((one) => one.protocol === 'amqp') ?? own.find((one) => one.protocol === 'amqp/ssl')
+  return (
+    <Section title="Get started" about="There are no queues yet.">
+      <ol class="steps">
+        <li>
+          <strong>Make a queue</strong>
+          <p>It is replicated to the other nodes. Its page lets you publish a first message, and read it.</p>
+          <Button kind="main" href="#/queues">Go to the queues</Button>
+        </li>
+        <li>
+          <strong>Connect an application</strong>
+          <p>Any client of AMQP works unchanged, and can declare its own queues.</p>
+          {listener && <code>{listener.protocol === 'amqp' ? 'amqp' : 'amqps'}://{location.hostname}:{listener.port}</code>}
+        </li>
+        {hasTag(me, 'administrator') && (
+          <li>
+            <strong>Come from RabbitMQ</strong>
+            <p>Import its exported definitions, with queues, exchanges, users and policies.</p>
+            <Button href="#/cluster">Import definitions</Button>
+          </li>
+        )}
+      </ol>
+    </Section>
+  )
+}
 
 export function Overview({ me }: { me: Me }) {
   const range = useRange()
-  // others see only their virtual hosts: no rates, no connections of others, and totals that the nodes have to sum up for them
+  // Other users see only their virtual hosts: no rates, no connections of others, and totals that the nodes have to sum up for them.
   const seesAll = hasTag(me, 'monitoring')
-  const totals = useRead('/overview', { query: seesAll ? range.parameters : {} }, { everyMs: seesAll ? 5000 : 30_000, subject: 'overview' })
+  const { value: totals, error } = useRead('/overview', { query: seesAll ? range.parameters : {} }, { everyMs: seesAll ? 5000 : 30_000, subject: 'overview' })
   const cluster = useRead('/quorate/v1/cluster', seesAll ? {} : null)
-  const troubled = useRead('/queues', { query: WITH_PROBLEM }, { everyMs: 15_000 })
-  const messages = totals.value?.message_stats
-  const queueTotals = totals.value?.queue_totals
-  const published = messages?.publish_details?.rate
-  const delivered = messages?.deliver_get_details?.rate
-  const ofQueues = (troubled.value?.items ?? []).map((queue) => ({ severity: queue.problem_severity ?? 'warning', text: queue.problem, href: link('queues', queue.vhost, queue.name), link: nameOf(queue) }))
-  const found = worstFirst([...clusterConcerns(cluster.value), ...ofQueues])
-  const shown = found.slice(0, 10)
-  const hidden = found.length - ofQueues.length + (troubled.value?.filtered_count ?? 0) - shown.length
+  const stats = totals?.message_stats
+  const queued = totals?.queue_totals
   return (
     <>
-      <header>
-        <h1>{totals.value?.cluster_name ?? 'Overview'}</h1>
-        <FindQueue />
-      </header>
+      <PageHeader title="Overview" about={totals && `Cluster ${totals.cluster_name}, seen from ${totals.node} with Quorate ${totals.quorate_version}`}><FindQueue /></PageHeader>
       <HealthLine cluster={cluster.value} />
       <Notices cluster={cluster.value} />
-      <Problem error={totals.error ?? cluster.error ?? troubled.error} />
-      {totals.value && (
-        <dl class="figures">
-          {seesAll && <Figure name="Published" value={ifKnown(published, rate)} />}
-          {seesAll && <Figure name="Delivered" value={ifKnown(delivered, rate)} />}
-          <Figure name="Ready" value={ifKnown(totals.value.queue_totals.messages_ready)} />
-          <Figure name="Unacknowledged" value={ifKnown(totals.value.queue_totals.messages_unacknowledged)} />
-          <Figure name="Queues" value={<a href="#/queues">{count(totals.value.object_totals.queues)}</a>} />
-          {seesAll && <Figure name="Connections" value={<a href="#/connections">{count(totals.value.object_totals.connections)}</a>} />}
-        </dl>
-      )}
-      <Section title="Needs attention">
-        {shown.length === 0 ? (
-          <p class="empty">{troubled.value ? 'Nothing.' : troubled.error ? 'Unknown.' : '…'}</p>
-        ) : (
-          <Concerns items={shown}>
-            {hidden > 0 && <li>{count(hidden)} more. <a href="#/queues?filter=problem:yes&sort=-messages_ready">All queues with a problem</a></li>}
-          </Concerns>
-        )}
-      </Section>
+      <Problem error={error ?? cluster.error} />
+      {totals?.object_totals.queues === 0 && <FirstSteps totals={totals} me={me} />}
+      {totals && <Tiles totals={totals} seesAll={seesAll} />}
+      <div class="overview">
+        <Attention cluster={cluster.value} isClusterKnown={!seesAll || cluster.value !== undefined} />
+        {cluster.value && <Nodes cluster={cluster.value} />}
+      </div>
       {seesAll && (
         <Section title="Messages" actions={range.buttons}>
           <div class="charts">
-            <Chart title="Per second" names={['published', 'delivered']} samples={rateRows([messages?.publish_details, messages?.deliver_get_details])} age={range.age} format={(n) => count(Math.round(n))} />
-            <Chart title="In all queues" names={['ready', 'unacked']} samples={rows([queueTotals?.messages_ready_details, queueTotals?.messages_unacknowledged_details])} age={range.age} format={(n) => count(Math.round(n))} />
+            <Chart title="Per second" names={['published', 'delivered']} samples={rateRows([stats?.publish_details, stats?.deliver_get_details])} age={range.age} format={rate} />
+            <Chart title="In all queues" names={['ready', 'unacked']} samples={rows([queued?.messages_ready_details, queued?.messages_unacknowledged_details])} age={range.age} format={count} />
           </div>
         </Section>
       )}
-      {totals.value && <p class="quiet">Quorate {totals.value.quorate_version}, {totals.value.node}</p>}
     </>
   )
 }

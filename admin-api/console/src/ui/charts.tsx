@@ -54,6 +54,14 @@ const tick = new Intl.NumberFormat('en', { notation: 'compact', maximumSignifica
 const VALUE_STEPS = Array.from({ length: 16 }, (_, power) => [1, 2, 5].map((digit) => digit * 10 ** power)).flat()
 const TIME_STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720].map((minutes) => minutes * 60)
 
+const MIN_SECONDS = 120
+
+/** A history that is shorter than the range gets the whole width, so that a new node or queue does not show a blank chart. */
+function timeRange(first: number | null, last: number | null, age: number): [number, number] {
+  const end = last ?? Date.now() / 1000
+  return [Math.max(end - age, Math.min(first ?? 0, end - MIN_SECONDS)), end]
+}
+
 function plotOptions(element: HTMLElement, lines: number, age: number, onCursor: (plot: uPlot) => void): uPlot.Options {
   const style = getComputedStyle(element)
   const token = (name: string) => style.getPropertyValue(name)
@@ -69,7 +77,7 @@ function plotOptions(element: HTMLElement, lines: number, age: number, onCursor:
     legend: { show: false },
     hooks: { setCursor: [onCursor] },
     scales: {
-      x: { range: (_, __, max) => { const end = max ?? Date.now() / 1000; return [end - age, end] } },
+      x: { range: (_, first, last) => timeRange(first, last, age) },
       y: { range: (_, __, max) => [0, Math.max((max ?? 0) * 1.1, 4)] },
     },
     axes: [

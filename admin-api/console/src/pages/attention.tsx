@@ -1,0 +1,63 @@
+import { CircleCheck, TrendingUp } from 'lucide-preact'
+import { type ClusterHealth, type Item, useFreshness, useRead } from '../data/api'
+import { count, plural, rate } from '../format'
+import { link } from '../route'
+import { Empty, Loading, Problem, Section } from '../ui'
+import { ClusterConcern, type Concern, ConcernRow, clusterConcerns } from './concerns'
+import { nameOf } from './queues'
+
+type Group = Item<'ListQueueProblemsResponse', 'groups'>
+
+/** The most urgent comes first. */
+const SEVERITIES = ['critical', 'degraded', 'warning']
+
+const listOf = (problem: string) => `${link('queues')}?${new URLSearchParams({ filter: `problem:${problem}`, sort: 'problem' })}`
+
+function byKind(concerns: Concern[]) {
+  const groups = new Map<string, Concern[]>()
+  concerns.forEach((one) => groups.set(one.kind, [...(groups.get(one.kind) ?? []), one]))
+  return [...groups.values()]
+}
+
+/** Of several queues that rest, the names are enough. */
+function QueueConcern({ group }: { group: Group }) {
+  const isTold = group.worsening || group.queue_count === 1
+  const more = group.queue_count - group.queues.length
+  const sums = [plural(group.queue_count, 'queue'), ...(group.messages ? [plural(group.messages, 'message')] : [])]
+  return (
+    <ConcernRow severity={group.severity}>
+      <p class="concern-title">
+        <strong>{group.title}</strong> <span class="quiet">{sums.join(', ')}</span>{' '}
+        {group.growth_per_second > 0 && <span class="growth"><TrendingUp aria-hidden="true" /> grows {rate(group.growth_per_second)}</span>}
+      </p>
+      <div class={isTold ? undefined : 'names'}>
+        {group.queues.map((queue) => (
+          <p key={link(queue.vhost, queue.name)}>
+            <a href={link('queues', queue.vhost, queue.name)} title={isTold ? undefined : queue.problem}>{nameOf(queue)}</a> {isTold && <span>{queue.problem}</span>}
+          </p>
+        ))}
+        {more > 0 && <p><a class="more" href={listOf(group.kind)}>{count(more)} more</a></p>}
+      </div>
+    </ConcernRow>
+  )
+}
+
+/** The nodes rank the problems of the cluster, and those of queues. This joins the two lists by severity. */
+export function Attention({ cluster, isClusterKnown }: { cluster?: ClusterHealth; isClusterKnown: boolean }) {
+  const { value, error } = useRead('/quorate/v1/queue-problems', { query: { busiest: true } }, { everyMs: 10_000 })
+  const { outage } = useFreshness()
+  const groups = value?.groups ?? []
+  const rows = [
+    ...byKind(clusterConcerns(cluster)).map((alike) => ({ severity: alike[0].severity, row: <ClusterConcern key={alike[0].kind} alike={alike} /> })),
+    ...groups.map((group) => ({ severity: group.severity, row: <QueueConcern key={`queues ${group.kind} ${group.worsening}`} group={group} /> })),
+  ].sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
+  return (
+    <Section title="Needs attention" actions={groups.length > 0 && <a href={listOf('yes')}>All queues with a problem</a>}>
+      <Problem error={error} />
+      {rows.length > 0 ? <ul class="concerns">{rows.map((one) => one.row)}</ul>
+      : outage || error || !isClusterKnown && value ? <p class="empty">Unknown.</p>
+      : value ? <Empty icon={CircleCheck} title="Nothing needs attention.">A queue that grows or has no consumer appears here, and so does a node that fails.</Empty>
+      : <Loading />}
+    </Section>
+  )
+}
