@@ -71,7 +71,7 @@ function Trend({ queue }: { queue: Queue }) {
 function columnsOf(hasVhosts: boolean, isOfProblems: boolean) {
   const columns: (Column<Queue> | false)[] = [
     { name: 'Name', sort: 'name', width: isOfProblems ? '22%' : undefined, cell: (queue) => <a href={link('queues', queue.vhost, queue.name)} title={queue.name}>{queue.name}{hasVhosts && <small class="narrow">{queue.vhost}</small>}</a> },
-    { name: 'Problem', cell: (queue) => <ProblemOf queue={queue} /> },
+    { name: 'Problem', sort: 'problem', cell: (queue) => <ProblemOf queue={queue} /> },
     hasVhosts && { name: 'Virtual host', width: '92px', wide: true, cell: (queue) => queue.vhost },
     !isOfProblems && { name: 'Type', width: '68px', sort: 'type', wide: 'wider', cell: (queue) => queue.type },
     !isOfProblems && { name: 'Policy', width: '84px', sort: 'policy', wide: 'widest', cell: (queue) => [queue.policy, queue.operator_policy].filter(Boolean).join(', ') },
@@ -132,7 +132,7 @@ export function Queues() {
       <PagedTable<Queue>
         load={(read, paging) => readPage(read, filter.vhost, { filter: filter.text, columns: SHOWN, ...HISTORY, ...paging })}
         filter={{ filter: filter.text, vhost: filter.vhost }}
-        columns={columnsOf(vhosts.length > 1, filter.text.includes('problem:yes'))}
+        columns={columnsOf(vhosts.length > 1, /\bproblem:(?!no\b)/.test(filter.text))}
         keyOf={keyOf}
         nameOf={nameOf}
         label="Queues"

@@ -93,6 +93,7 @@ public final class ProblemGroups {
       case REQUEUING -> "Consumers requeue what they get";
       case CONSUMER_STUCK -> "A consumer is stuck";
       case CONSUMER_TIMEOUT -> "Consumers exceed their timeout";
+      case LATE -> "The broker's work is late";
       case GROWING -> "Consumers do not keep up";
       case HELD_BACK -> "Deliveries are held back";
       case OLD_MESSAGES -> "Old messages";
