@@ -16,6 +16,9 @@ final class ShardPaging {
   /** Keeps a burst short. */
   private static final int MAX_CHUNKS_PER_TURN = 16;
 
+  /** So much may be read together however short memory is, or the consumers could not free it. */
+  private static final long MIN_READ_BYTES = 64 << 10;
+
   private static final long SWEEP_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int RETRY_RECORDS = 1_000;
@@ -94,10 +97,12 @@ final class ShardPaging {
     budget.onLargest(Math.max(largestOfBurst, store.pollLargestRead()), nanoClock);
     sweepIfDue(store);
     count(store);
-    long aheadBytes = budget.isExceeded() ? 0 : budget.readAheadBytes();
+    long aheadBytes = budget.readAheadBytes() / (budget.isExceeded() ? 4 : 1);
     pageOut(store);
-    // Chunks must not arrive faster than they leave. A limit of one byte reads one at a time.
-    store.allowReads(aheadBytes, budget.isExceededBy(countedBytes) ? 1 : budget.readingBytes());
+    // Messages must not arrive faster than they leave.
+    store.allowReads(
+        Math.max(MIN_READ_BYTES, aheadBytes),
+        budget.isExceededBy(countedBytes) ? MIN_READ_BYTES : budget.readingBytes());
     isDiskBehind =
         store.writingBytes() >= budget.writingBytes()
             && budget.isFarExceededWith(store.writingBytes());

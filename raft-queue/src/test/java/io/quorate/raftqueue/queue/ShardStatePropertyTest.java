@@ -349,12 +349,15 @@ class ShardStatePropertyTest {
               .load(
                   queue.messages(),
                   position,
+                  StoredMessages.after(position),
                   () ->
                       assertThat(
                               queue.messages().has(position)
                                   && queue.messages().get(position) == null)
                           .isFalse());
-          state.store().readAhead(queue.messages(), position);
+          state
+              .store()
+              .onTaken(queue.messages(), position, StoredMessages.after(random.nextInt(30)));
         }
       }
     }
@@ -427,7 +430,9 @@ class ShardStatePropertyTest {
         long position = queue.messages().firstFrom(0);
         boolean[] loaded = {false};
         if (position >= 0) {
-          state.store().load(queue.messages(), position, () -> loaded[0] = true);
+          state
+              .store()
+              .load(queue.messages(), position, StoredMessages.ALONE, () -> loaded[0] = true);
           assertThat(loaded[0]).isEqualTo(repairs.isEmpty());
         }
         repairs.forEach(Runnable::run);

@@ -23,6 +23,7 @@ import io.quorate.log.v1.TrashRestore;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.storage.MemoryPages;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import io.quorate.raftqueue.queue.storage.StoredMessages;
 import io.quorate.raftqueue.shard.ShardSnapshot;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -352,7 +353,12 @@ class TrashPropertyTest {
   /** It leaves reads and writes in flight for the next operations. */
   private void page(long queue) {
     finishIo();
-    someOf(queue).forEach(at -> paged.store().load(paged.queue(queue).messages(), at, () -> {}));
+    someOf(queue)
+        .forEach(
+            at ->
+                paged
+                    .store()
+                    .load(paged.queue(queue).messages(), at, StoredMessages.after(at), () -> {}));
     paged.store().compact();
     for (int left = random.nextInt(10); left > 0; left--) {
       paged.store().pageOut(0);

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import io.quorate.raftqueue.queue.storage.StoredMessages;
 import io.quorate.raftqueue.queue.storage.disk.DiskPages;
 import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
@@ -43,7 +44,7 @@ class PageRepairerTest {
           new PageRepairer(0, loop(), replicas(others, answering), store, () -> {});
 
       for (long position = 1; position <= CHUNKS; position++) {
-        store.load(queue, position, () -> {});
+        store.load(queue, position, StoredMessages.ALONE, () -> {});
         assertThat(repairer.pendingRepairs()).isOne();
         for (int step = 0; step < 100 && !tasks.isEmpty(); step++) {
           tasks.remove().run();

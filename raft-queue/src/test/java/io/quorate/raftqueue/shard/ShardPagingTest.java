@@ -7,6 +7,7 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.PagingSettings;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import io.quorate.raftqueue.queue.storage.StoredMessages;
 import io.quorate.raftqueue.queue.storage.disk.DiskPages;
 import io.quorate.raftqueue.settings.SettingValues;
 import java.nio.file.Path;
@@ -141,9 +142,18 @@ class ShardPagingTest {
                 .with(PagingSettings.READING_BYTES, LIMIT));
     paging.endBurst(store);
 
-    store.readAhead(queue, 1);
-    store.load(queue, MESSAGES, () -> {});
-    assertThat(store.readingBytes()).isBetween(LIMIT, LIMIT + CHUNK_BYTES);
+    long next = 1;
+    while (store.readingBytes() < LIMIT) { // a fast queue, whose reads have not ended
+      store.onTaken(queue, next, StoredMessages.after(next));
+      next++;
+    }
+    store.load(queue, MESSAGES, StoredMessages.ALONE, () -> {});
+    long reading = store.readingBytes();
+    assertThat(reading).isLessThan(2 * LIMIT);
+    for (int i = 0; i < 1_000; i++, next++) {
+      store.onTaken(queue, next, StoredMessages.after(next));
+    }
+    assertThat(store.readingBytes()).isEqualTo(reading);
 
     runTasks();
     paging.endBurst(store);
@@ -182,6 +192,7 @@ class ShardPagingTest {
       store.load(
           own,
           1,
+          StoredMessages.ALONE,
           () -> {
             assertThat(own.has(1) && own.get(1) == null).as("is still on disk").isFalse();
             served.add(own);
@@ -199,16 +210,9 @@ class ShardPagingTest {
   }
 
   @Test
-  void thePageThatIsDeliveredBehindUnacknowledgedMessagesStaysInMemory() {
-    long position = 1;
-    store.pageOut(LIMIT);
-    runTasks();
-    while (queue.get(position) != null) {
-      position++;
-    }
-    store.load(queue, position, () -> {});
-    store.readAhead(queue, position);
-    runTasks();
+  void theChunkThatIsDeliveredBehindUnacknowledgedMessagesStaysInMemory() {
+    long position = LIMIT / 1_000; // in the first chunk that the head does not spare
+    store.onTaken(queue, position, StoredMessages.after(position));
 
     store.pageOut(LIMIT);
     runTasks();
@@ -255,9 +259,9 @@ class ShardPagingTest {
     }
 
     store.allowReads(LIMIT, LIMIT);
-    store.readAhead(own, 1);
+    store.onTaken(own, 1, StoredMessages.after(1));
     assertThat(store.readingBytes()).isZero();
-    store.load(own, 2, () -> {});
+    store.load(own, 2, StoredMessages.ALONE, () -> {});
     runTasks();
     assertThat(own.get(2).message()).isEqualTo(huge);
   }

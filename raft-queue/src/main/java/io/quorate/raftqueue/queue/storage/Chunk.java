@@ -5,18 +5,19 @@ import io.quorate.raftqueue.digest.Digest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages of a queue in a span of up to 256 positions; the unit of paging and of snapshots.
+ * Messages of a queue in a span of up to 256 positions; the unit of writes and of snapshots.
  *
  * <pre>
- *   resident --written, unless it has pages--> paged --read--> resident
+ *   resident --written, unless it has pages--> paged --loaded--> resident
  * </pre>
  *
  * Invariants: a resident chunk has every message in {@link #slots}. A paged one has none there. If
  * a chunk has {@link #pages}, they have all its messages. Positions, sizes, delivery counts and
- * columns are always in memory.
+ * columns are always in memory. Deliveries leave a chunk paged: see {@link ReadBuffer}.
  */
 final class Chunk {
 
@@ -143,6 +144,16 @@ final class Chunk {
     copy.reading = false;
     copy.damaged = false;
     return copy;
+  }
+
+  /** Returns the pages of a chunk that is known to have some. */
+  ChunkPages written() {
+    return Objects.requireNonNull(pages, "a paged chunk has pages");
+  }
+
+  /** Whether it is paged, and nothing speaks against reading single messages of it. */
+  boolean isReadable() {
+    return !resident && !reading && !damaged && !isShed() && !written().isAnyDamaged();
   }
 
   /** See {@link MessageStore#shed}. */

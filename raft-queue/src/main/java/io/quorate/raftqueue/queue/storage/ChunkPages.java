@@ -31,6 +31,15 @@ final class ChunkPages {
     return pages;
   }
 
+  boolean isAnyDamaged() {
+    for (int i = 0; i < pages.size(); i++) {
+      if (pages.get(i).isDamaged) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   List<Extent> extents() {
     return pages.stream().map(Page::extent).toList();
   }

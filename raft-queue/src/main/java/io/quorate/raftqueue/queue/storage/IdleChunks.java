@@ -40,15 +40,14 @@ final class IdleChunks {
     lastKept = Math.max(lastKept, chunk.keptUntil);
   }
 
-  /**
-   * Notes that a queue begins to deliver another chunk.
-   *
-   * @return whether the last one went so fast that the next ones are used before they become idle
-   */
-  boolean beginChunk(QueueMessages queue) {
-    boolean isFast = sweeps - queue.readAheadSweep <= FULL_SWEEPS;
-    queue.readAheadSweep = sweeps;
-    return isFast;
+  void onUsed(ReadBuffer buffer) {
+    buffer.keptUntil = sweeps + USED_SWEEPS;
+    lastKept = Math.max(lastKept, buffer.keptUntil);
+  }
+
+  /** Returns how many sweeps there have been. */
+  int sweeps() {
+    return sweeps;
   }
 
   /** Whether a later sweep can find a chunk. */

@@ -37,7 +37,7 @@ public final class MessageCollector {
     }
     if (source.pages != sourcePages) {
       sourcePages = source.pages;
-      sourcePlaces = PageReader.pagesOf(source).places();
+      sourcePlaces = source.written().places();
     }
     Page page = sourcePlaces.page(slot);
     long own = entry.nextPosition();
@@ -95,7 +95,7 @@ public final class MessageCollector {
     }
     paged = last.copyFor(entry);
     isShed = false;
-    Places<Page> former = PageReader.pagesOf(last).places();
+    Places<Page> former = last.written().places();
     for (int slot = last.next(0); slot >= 0; slot = last.next(slot + 1)) {
       place(slot, Objects.requireNonNull(former.page(slot)), former.recordSlot(slot));
     }

@@ -31,6 +31,10 @@ final class MessageIndex {
     return chunks.values();
   }
 
+  boolean hasPaged() {
+    return resident.size() < chunks.size();
+  }
+
   /** Chunks in memory, in order. */
   Collection<Chunk> resident() {
     return resident.values();

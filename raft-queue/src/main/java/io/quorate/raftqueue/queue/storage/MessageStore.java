@@ -59,7 +59,7 @@ public final class MessageStore {
     this.pages = pages;
     this.writer = new PageWriter(pages, totals);
     this.reader = new PageReader(pages, totals, idle);
-    this.scrubber = new PageScrubber(reader);
+    this.scrubber = new PageScrubber(reader.chunks());
     this.compactor = new PageCompactor(queues.values(), pages, totals, reader, writer);
   }
 
@@ -152,9 +152,8 @@ public final class MessageStore {
   }
 
   void endRemoval(QueueMessages queue) {
-
     totals.mayHaveThinChunks = true;
-    reader.onRemoved(queue);
+    reader.resume(queue);
   }
 
   // ---- figures
@@ -229,6 +228,7 @@ public final class MessageStore {
   /** Looks for messages that nobody has used since the last sweeps: see {@link IdleChunks}. */
   public void sweep() {
     idle.sweep(residentQueues);
+    reader.sweep();
   }
 
   /** Whether a later {@link #sweep} can find messages. */
@@ -248,7 +248,8 @@ public final class MessageStore {
 
   /**
    * Pages out a chunk that is not needed, or else one of the largest queues in memory. The chunk is
-   * unloaded when it is written.
+   * unloaded when it is written. A queue that has mostly messages in memory that were read from
+   * pages gives up these instead.
    *
    * @param sparedBytes bytes at the head of each queue that are paged out last
    * @return false if no chunk can be paged out now
@@ -265,10 +266,26 @@ public final class MessageStore {
   private boolean pageOut(long sparedBytes, boolean now) {
     Chunk chunk = nextUnneeded();
     if (chunk == null) {
+      if (evictBuffers()) {
+        return true;
+      }
       QueueMessages queue = residentQueues.largest();
       chunk = queue == null ? null : queue.nextToPageOut(sparedBytes);
     }
     return chunk != null && writer.pageOut(chunk.queue, chunk, now);
+  }
+
+  /** Frees up to about as much as a chunk has, because the owner counts its calls as chunks. */
+  private boolean evictBuffers() {
+    long before = totals.pageableBytes;
+    QueueMessages queue;
+    while (before - totals.pageableBytes < Chunk.FULL_BYTES
+        && (queue = residentQueues.largest()) != null
+        && queue.buffer != null
+        && 2 * queue.buffer.bytes() > queue.evictableBytes()) {
+      reader.evict(queue, queue.buffer, -1);
+    }
+    return totals.pageableBytes < before;
   }
 
   /** Whether a write has failed since the last call. */
@@ -379,20 +396,21 @@ public final class MessageStore {
   // ---- paging in
 
   /**
-   * Loads the message at a position into memory, when {@link #allowReads} leaves room for that.
+   * Loads the message at a position into memory, when {@link #allowReads} leaves room for that. The
+   * next messages of the order are read with it.
    *
    * @param then called when it is loaded or removed; possibly at once
    */
-  public void load(QueueMessages queue, long position, Runnable then) {
-    reader.load(queue, position, then);
+  public void load(QueueMessages queue, long position, ReadOrder order, Runnable then) {
+    reader.load(queue, position, order, then);
   }
 
   /**
-   * Notes that a queue delivers at a position, and loads the next messages if it delivers fast.
+   * Notes that a message was delivered or forwarded, and reads the next ones of the order ahead.
    * Cheap if none is paged.
    */
-  public void readAhead(QueueMessages queue, long position) {
-    reader.readAhead(queue, position);
+  public void onTaken(QueueMessages queue, long position, ReadOrder order) {
+    reader.onTaken(queue, position, order);
   }
 
   /**
@@ -406,9 +424,11 @@ public final class MessageStore {
     reader.allow(aheadBytes, bytesInFlight);
   }
 
-  /** The bytes of the largest chunk whose read has begun since the last call. */
+  /** The bytes of the largest message or chunk whose read has begun since the last call. */
   public long pollLargestRead() {
-    return reader.pollLargestRead();
+    long bytes = totals.largestRead;
+    totals.largestRead = 0;
+    return bytes;
   }
 
   // ---- reading without taking
@@ -434,8 +454,8 @@ public final class MessageStore {
   }
 
   /**
-   * As {@link #peek}, for a client. If it wants only a few messages, their chunks count as used,
-   * because the next lookups would read the same pages again. A scan leaves nothing in memory.
+   * As {@link #peek}, for a client. If it wants only a few messages, they stay in memory for a
+   * while, because the next lookups often want the same. A scan leaves nothing in memory.
    */
   public void lookUp(
       QueueMessages queue, List<Long> positions, PeekListener listener, Runnable then) {
@@ -455,7 +475,7 @@ public final class MessageStore {
   }
 
   public void setDamageListener(DamageListener listener) {
-    reader.setDamageListener(listener);
+    reader.chunks().setDamageListener(listener);
   }
 
   /**
@@ -475,7 +495,7 @@ public final class MessageStore {
    */
   public List<Long> repair(long queueId, long first, Map<Long, Message> messages) {
     List<Long> missing = new ArrayList<>();
-    partsOf(queueId).forEach(part -> missing.addAll(reader.repair(part, first, messages)));
+    partsOf(queueId).forEach(part -> missing.addAll(reader.chunks().repair(part, first, messages)));
     return missing;
   }
 
@@ -484,13 +504,15 @@ public final class MessageStore {
    * up their record, and the others are reported to the {@link DamageListener}.
    */
   public void onDamagedPages(String file, Set<Long> offsets) {
-    reader.replace(
-        queues.values(),
-        page -> offsets.contains(page.offset()) && page.file().name().equals(file));
+    reader
+        .chunks()
+        .replace(
+            queues.values(),
+            page -> offsets.contains(page.offset()) && page.file().name().equals(file));
   }
 
   /** Reads the page of a damaged chunk again. */
   public void retryDamaged(long queueId, long first) {
-    partsOf(queueId).forEach(part -> reader.retry(part, first));
+    partsOf(queueId).forEach(part -> reader.chunks().retry(part, first));
   }
 }

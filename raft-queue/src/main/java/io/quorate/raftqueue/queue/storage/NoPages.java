@@ -24,6 +24,11 @@ public class NoPages implements Pages {
   }
 
   @Override
+  public void readParts(List<Part> parts, Consumer<List<PageRead>> done) {
+    throw unsupported();
+  }
+
+  @Override
   public void copy(List<Extent> extents, Consumer<List<@Nullable Extent>> done) {
     throw unsupported();
   }

@@ -1,6 +1,9 @@
 package io.quorate.raftqueue.queue.storage;
 
+import io.quorate.log.v1.PageRecord;
+import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.storage.Pages.Extent;
+import java.util.Collections;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +46,35 @@ final class Page {
     place.owner = this;
     bytes = place.length();
     extent = place;
+  }
+
+  /**
+   * Returns the message of a chunk's slot from this page's record, or null if the record lacks it
+   * or is not the expected one. A shared record does not name its chunks, so only the size can be
+   * compared.
+   */
+  @Nullable Message find(@Nullable PageRecord record, int recordSlot, Chunk chunk, int slot) {
+    if (record == null) {
+      return null;
+    }
+    boolean isOwn =
+        record.getQueueId() == chunk.queue.queueId() && record.getFirstPosition() == chunk.first;
+    boolean isBorrowed = isShared || MessageStore.isCollection(chunk.queue);
+    int index = indexOf(record, recordSlot);
+    if (!(isBorrowed || isOwn) || index < 0 || index >= record.getMessagesCount()) {
+      return null;
+    }
+    Message message = record.getMessages(index);
+    return Totals.sizeOf(message) == chunk.size(slot) ? message : null;
+  }
+
+  /** The slots of most records have no gaps. */
+  private static int indexOf(PageRecord record, int recordSlot) {
+    int count = record.getSlotsCount();
+    int guess = count == 0 ? -1 : recordSlot - record.getSlots(0);
+    return guess >= 0 && guess < count && record.getSlots(guess) == recordSlot
+        ? guess
+        : Collections.binarySearch(record.getSlotsList(), recordSlot);
   }
 
   int references() {

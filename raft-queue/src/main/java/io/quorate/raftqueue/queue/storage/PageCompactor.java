@@ -131,7 +131,7 @@ final class PageCompactor {
       ChunkKey key = thinChunks.remove();
       Chunk chunk = key.queue().index().at(key.first());
       if (chunk != null && needsRewrite(chunk)) {
-        reader.load(key.queue(), key.first(), () -> rewrite(key));
+        reader.chunks().load(chunk, () -> rewrite(key));
       }
     }
   }
@@ -149,7 +149,7 @@ final class PageCompactor {
         List.of(extent),
         results -> {
           if (results.get(0).record() == null && extent.isUsed()) {
-            reader.replace(queues, other -> other == extent);
+            reader.chunks().replace(queues, other -> other == extent);
           }
         });
   }

@@ -125,7 +125,7 @@ final class PageErasure {
 
   private void beginSurvey() {
     for (Chunk chunk : writtenChunks()) {
-      ChunkPages own = PageReader.pagesOf(chunk);
+      ChunkPages own = chunk.written();
       List<Page> all = own.all();
       if (all.size() != 1
           || all.get(0).messages != chunk.count()) { // else it uses the whole record

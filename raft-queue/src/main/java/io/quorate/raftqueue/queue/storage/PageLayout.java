@@ -18,7 +18,7 @@ final class PageLayout {
   /** Bounds the memory of a paged chunk, and the reads that load it. */
   static final int MAX_BORROWED_PAGES = 16;
 
-  /** Loading a chunk reads at most so many times its size from the pages of others. */
+  /** A chunk keeps pages of others on disk that have at most so many times its size. */
   private static final int MAX_READ_FACTOR = 4;
 
   private final Chunk chunk;

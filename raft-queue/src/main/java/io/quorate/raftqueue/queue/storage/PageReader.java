@@ -1,75 +1,133 @@
 package io.quorate.raftqueue.queue.storage;
 
-import io.quorate.log.v1.PageRecord;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.queue.storage.Pages.Extent;
-import io.quorate.raftqueue.queue.storage.Pages.PageRead;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
+import java.util.function.LongSupplier;
 
 /**
- * Reads paged chunks back into memory, verifies them and repairs damaged ones. {@link Pages} reads
- * the disk. A chunk is looked up again when its records arrive: it may have changed or be gone.
+ * Reads single messages from their pages into the {@link ReadBuffer} of their queue, in any order.
+ * With a message that is wanted now, it reads those that the {@link ReadOrder} names next.
  *
- * <p>Invariant: a chunk becomes resident only when all its messages were read and verified. Until
- * then its waiting tasks wait. A chunk that cannot be read is damaged until it is repaired with the
- * messages of another replica.
+ * <p>The <em>window</em> of a queue says how far. It grows by what the queue takes, shrinks by what
+ * was read in vain, and halves with each sweep. So a slow queue keeps little in memory, and wrong
+ * guesses cost about as much as the messages that were taken.
  *
- * <p>Invariant: a load begins only while the reads in flight are within their limit. The consumers
- * of thousands of queues can wait at once, and their chunks together would not fit into the heap.
+ * <p>Invariant: a task waits until its message is in memory or removed. If the message cannot be
+ * read, the {@link ChunkLoader} reports the damage, and the task waits for the repair.
+ *
+ * <p>Invariant: a read begins only while the reads in flight are within their limit. The consumers
+ * of thousands of queues can wait at once, and their messages together may not fit into the heap.
  * For one thread.
  */
 final class PageReader {
 
-  /** Bounds the memory of repairs that begin together. The scrubber finds the other chunks. */
-  private static final long MAX_REPLACED_BYTES = 16 << 20;
+  private static final long MIN_WINDOW_BYTES = 8 << 10;
+
+  /** A plan between two regular ones ends when it meets mostly messages that are read already. */
+  private static final int MAX_KNOWN = 32;
+
+  private static final int KNOWN_FOR_EACH_NEW = 4;
+
+  private static final class Load {
+    final QueueMessages queue;
+    final long position;
+    final ReadOrder order;
+    final Runnable then;
+    boolean isInLine;
+    boolean hasEnded;
+
+    Load(QueueMessages queue, long position, ReadOrder order, Runnable then) {
+      this.queue = queue;
+      this.position = position;
+      this.order = order;
+      this.then = then;
+    }
+  }
 
   private final Pages pages;
   private final Totals totals;
   private final IdleChunks idle;
-  private final Map<ChunkKey, List<Runnable>> waiting = new LinkedHashMap<>();
+  private final ChunkLoader chunks;
+  private final Map<QueueMessages, List<Load>> waiting = new HashMap<>();
 
-  /** The chunks that tasks wait for, and whose reads have not begun. */
-  private final Set<ChunkKey> line = new LinkedHashSet<>();
+  /** The loads that wait for room to begin their reads. */
+  private final ArrayDeque<Load> line = new ArrayDeque<>();
 
-  private MessageStore.DamageListener listener = (queue, first, positions, failure) -> {};
-  private long maxAheadBytes = 1 << 20;
+  /** The queues whose buffer has been used since a sweep has emptied it. */
+  private final Set<QueueMessages> buffering = new LinkedHashSet<>();
+
+  private long maxWindowBytes = 1 << 20;
   private long maxReadingBytes = 8 << 20;
-  private long largestRead;
 
   PageReader(Pages pages, Totals totals, IdleChunks idle) {
     this.pages = pages;
     this.totals = totals;
     this.idle = idle;
+    this.chunks = new ChunkLoader(pages, totals, idle, this::resume);
   }
 
-  void setDamageListener(MessageStore.DamageListener damageListener) {
-    listener = damageListener;
+  ChunkLoader chunks() {
+    return chunks;
   }
 
-  // ---- loading
+  // ---- loads that wait
 
   /** As {@link MessageStore#load}. */
-  void load(QueueMessages queue, long position, Runnable then) {
-    Chunk chunk = queue.index().find(position);
-    if (chunk == null || chunk.resident) {
-      then.run();
-      return;
+  void load(QueueMessages queue, long position, ReadOrder order, Runnable then) {
+    Load load = new Load(queue, position, order, then);
+    waiting.computeIfAbsent(queue, any -> new ArrayList<>(1)).add(load);
+    advance(load, hasRoom());
+  }
+
+  /** Messages of a queue have arrived in memory, or could not be read, or were removed. */
+  void resume(QueueMessages queue) {
+    List<Load> loads = waiting.isEmpty() ? null : waiting.get(queue);
+    if (loads != null) {
+      List.copyOf(loads).forEach(load -> advance(load, !load.isInLine && hasRoom()));
     }
-    ChunkKey key = new ChunkKey(queue, chunk.first);
-    waiting.computeIfAbsent(key, any -> new ArrayList<>(1)).add(then);
-    if (hasRoom()) {
-      read(chunk);
-    } else if (!chunk.reading) {
-      line.add(key);
+    ReadBuffer buffer = queue.buffer;
+    if (buffer != null && buffer.isEmpty()) {
+      queue.buffer = null;
+      buffering.remove(queue);
+    }
+  }
+
+  private void advance(Load load, boolean mayRead) {
+    QueueMessages queue = load.queue;
+    Chunk chunk = queue.chunkWith(load.position);
+    if (chunk == null || queue.message(chunk, load.position) != null) {
+      end(load);
+    } else if (load.hasEnded || isOnItsWay(chunk, load.position)) {
+      return;
+    } else if (!mayRead) {
+      if (!load.isInLine) {
+        load.isInLine = true;
+        line.add(load);
+      }
+    } else if (chunk.isReadable()) {
+      plan(queue, load.position, load.order);
+    } else {
+      chunks.load(chunk);
+    }
+  }
+
+  private static boolean isOnItsWay(Chunk paged, long position) {
+    ReadBuffer buffer = paged.queue.buffer;
+    return paged.reading || paged.damaged || (buffer != null && buffer.expects(position));
+  }
+
+  private void end(Load load) {
+    if (!load.hasEnded) {
+      load.hasEnded = true;
+      waiting.computeIfPresent(
+          load.queue, (queue, loads) -> loads.remove(load) && loads.isEmpty() ? null : loads);
+      load.then.run();
     }
   }
 
@@ -82,270 +140,184 @@ final class PageReader {
     return totals.readingBytes < maxReadingBytes;
   }
 
-  long pollLargestRead() {
-    long bytes = largestRead;
-    largestRead = 0;
-    return bytes;
-  }
-
   /** As {@link MessageStore#allowReads}. */
   void allow(long aheadBytes, long bytesInFlight) {
-    maxAheadBytes = aheadBytes;
+    maxWindowBytes = aheadBytes;
     maxReadingBytes = bytesInFlight;
     while (!line.isEmpty() && isWithinLimit()) {
-      ChunkKey key = line.iterator().next();
-      line.remove(key);
-      Chunk chunk = key.queue().index().at(key.first());
-      if (chunk == null) {
-        runWaiting(key);
-      } else {
-        read(chunk);
-      }
+      Load load = line.remove();
+      load.isInLine = false;
+      advance(load, true);
     }
   }
 
-  /** As {@link MessageStore#readAhead}; does the work once for each chunk. */
-  void readAhead(QueueMessages queue, long position) {
-    Chunk current = queue.index().find(position);
-    if (current == null) {
-      return;
-    }
-    idle.onUsed(current);
-    if (queue.readAheadFrom == current.first || totals.pagedMessages == 0) {
-      return;
-    }
-    queue.readAheadFrom = current.first;
-    long left = idle.beginChunk(queue) ? maxAheadBytes : 0;
-    Chunk chunk = queue.index().after(current.first);
-    while (chunk != null && left > 0 && hasRoom()) {
-      left -= chunk.bytes;
-      // A larger message is read when its consumer has room for it.
-      if (!chunk.resident && chunk.bytes <= maxReadingBytes + Chunk.FULL_BYTES) {
-        read(chunk);
-      }
-      chunk = queue.index().after(chunk.first);
-    }
-  }
+  // ---- reading ahead
 
-  private void read(Chunk chunk) {
-    if (chunk.reading || chunk.damaged) {
-      return;
-    }
-    ChunkKey key = beginRead(chunk);
-    List<Extent> extents = pagesOf(chunk).extents();
-    pages.read(extents, results -> onRead(key, extents, results));
-  }
-
-  private ChunkKey beginRead(Chunk chunk) {
-    chunk.reading = true;
-    totals.readingBytes += chunk.bytes;
-    largestRead = Math.max(largestRead, chunk.bytes);
-    return new ChunkKey(chunk.queue, chunk.first);
-  }
-
-  /**
-   * Keeps a chunk in memory in which a client has looked up a message. A paged one is loaded only
-   * if that needs no further read, and if it has no large message.
-   *
-   * @param known the pages that were read for the client
-   */
-  void keep(Chunk chunk, Map<Page, PageRead> known) {
-    if (chunk.resident) {
-      idle.onUsed(chunk);
-    } else if (!chunk.reading && !chunk.damaged && chunk.bytes <= 2 * Chunk.FULL_BYTES) {
-      List<Page> needed = pagesOf(chunk).all();
-      if (known.keySet().containsAll(needed)) {
-        onRead(
-            beginRead(chunk), pagesOf(chunk).extents(), needed.stream().map(known::get).toList());
-      }
-    }
-  }
-
-  static ChunkPages pagesOf(Chunk paged) {
-    return Objects.requireNonNull(paged.pages, "a paged chunk has pages");
-  }
-
-  private void onRead(ChunkKey key, List<Extent> extents, List<PageRead> results) {
-    Chunk chunk = key.queue().index().at(key.first());
+  /** As {@link MessageStore#onTaken}. */
+  void onTaken(QueueMessages queue, long position, ReadOrder order) {
+    Chunk chunk = queue.chunkWith(position);
     if (chunk == null) {
-      runWaiting(key);
       return;
     }
-    chunk.reading = false;
-    totals.readingBytes -= chunk.bytes;
-    Places<Page> places = pagesOf(chunk).places();
-    List<Message> messages = new ArrayList<>(chunk.count());
-    for (int slot = chunk.next(0); slot >= 0; slot = chunk.next(slot + 1)) {
-      Page page = places.page(slot);
-      if (page == null) {
-        reportDamage(chunk, "this replica has given them up, because the others had removed them");
-        return;
-      }
-      int number = places.pages().indexOf(page);
-      PageRead result = results.get(number);
-      Message message = find(chunk, slot, places, result.record());
-      if (message != null) {
-        messages.add(message);
-      } else if (page.extent() != extents.get(number)) {
-        read(chunk); // from its new place
-        return;
-      } else {
-        page.isDamaged = true;
-        reportDamage(chunk, result.record() == null ? result.failure() : "unexpected record");
-        return;
+    if (chunk.resident && queue.lastTakenChunk == chunk.first) {
+      idle.onUsed(chunk); // one message now and then is no reason to keep all of them
+    }
+    queue.lastTakenChunk = chunk.first;
+    ReadBuffer buffer = queue.buffer;
+    if (buffer != null) {
+      buffer.onTaken(position);
+      onUsed(queue);
+    }
+    if (queue.index().hasPaged()) {
+      int size = chunk.size(chunk.slot(position));
+      resizeWindow(queue, size);
+      queue.bytesUntilPlan = Math.max(0, queue.bytesUntilPlan - size);
+      if (queue.bytesUntilPlan == 0 && hasRoom()) {
+        plan(queue, -1, order);
       }
     }
-    Chunk loaded = fill(chunk, messages);
-    if (results.stream().anyMatch(result -> result.record() == null)) {
-      key.queue().dropPages(loaded); // it needs nothing of that page, but snapshots would name it
-    }
-    runWaiting(key);
   }
 
-  private void reportDamage(Chunk chunk, String failure) {
-    chunk.damaged = true;
-    listener.onDamage(chunk.queue.queueId(), chunk.first, chunk.positions(), failure);
+  /** Returns the new window. */
+  private long resizeWindow(QueueMessages queue, long difference) {
+    int sweeps = Math.min(Integer.SIZE - 1, idle.sweeps() - queue.windowSweep);
+    long bytes = Math.max(MIN_WINDOW_BYTES, (queue.windowBytes >> sweeps) + difference);
+    queue.windowSweep = idle.sweeps();
+    queue.windowBytes = (int) Math.min(maxWindowBytes, bytes);
+    return queue.windowBytes;
   }
 
   /**
-   * Returns the message of a slot from the record of its page, or null if that is not the expected
-   * record. A shared record does not name its chunks, so only the size can be compared.
-   */
-  static @Nullable Message find(
-      Chunk chunk, int slot, Places<Page> places, @Nullable PageRecord record) {
-    Page page = places.page(slot);
-    if (record == null || page == null) {
-      return null;
-    }
-    boolean isOwn =
-        record.getQueueId() == chunk.queue.queueId() && record.getFirstPosition() == chunk.first;
-    int index = Collections.binarySearch(record.getSlotsList(), places.recordSlot(slot));
-    boolean isBorrowed = page.isShared || MessageStore.isCollection(chunk.queue);
-    if (!(isBorrowed || isOwn) || index < 0 || index >= record.getMessagesCount()) {
-      return null;
-    }
-    Message message = record.getMessages(index);
-    return Totals.sizeOf(message) == chunk.size(slot) ? message : null;
-  }
-
-  /** Makes a paged chunk resident, with one message for each of its positions. */
-  private Chunk fill(Chunk paged, List<Message> messages) {
-    Chunk chunk = paged.queue.index().writable(paged);
-    totals.countPaged(chunk, -1);
-    int slot = -1;
-    for (Message message : messages) {
-      slot = chunk.next(slot + 1);
-      chunk.put(slot, message);
-    }
-    totals.pageableBytes += chunk.bytes;
-    chunk.resident = true;
-    totals.countSaved(chunk, 1);
-    chunk.damaged = false;
-    chunk.queue.index().residencyChanged(chunk);
-    chunk.queue.addEvictable(chunk.bytes);
-    idle.onUsed(chunk);
-    return chunk;
-  }
-
-  private void runWaiting(ChunkKey key) {
-    line.remove(key);
-    List<Runnable> tasks = waiting.remove(key);
-    if (tasks != null) {
-      tasks.forEach(Runnable::run);
-    }
-  }
-
-  /** Messages were removed from a queue: runs the tasks that wait for removed chunks. */
-  void onRemoved(QueueMessages queue) {
-    if (waiting.isEmpty()) {
-      return;
-    }
-    for (ChunkKey key : List.copyOf(waiting.keySet())) {
-      if (key.queue() == queue && queue.index().at(key.first()) == null) {
-        runWaiting(key);
-      }
-    }
-  }
-
-  // ---- damage
-
-  /**
-   * Begins to verify a paged chunk. If it cannot be read, it is loaded, which reports the damage.
+   * Reads what is missing of the next messages.
    *
-   * @return bytes being verified
+   * @param needed a readable message that a task waits for, or -1
    */
-  long verify(QueueMessages queue, Chunk chunk) {
-    if (chunk.resident || chunk.reading || chunk.damaged || chunk.isShed()) {
+  private void plan(QueueMessages queue, long needed, ReadOrder order) {
+    long window = resizeWindow(queue, 0);
+    boolean isRegular = queue.bytesUntilPlan == 0;
+    if (isRegular) {
+      queue.bytesUntilPlan = (int) (window / 2);
+      if (queue.buffer != null) {
+        queue.buffer.beginPlan();
+      }
+    }
+    ReadBatch batch = new ReadBatch(queue);
+    long left = window - add(batch, queue, needed, Long.MAX_VALUE);
+    // A large message is read when its consumer has room for it, unless the queue is fast.
+    long maxSize = window < maxWindowBytes ? window : maxReadingBytes;
+    LongSupplier upcoming = order.upcoming(queue);
+    for (int seen = 0;
+        left > 0 && (isRegular || seen < MAX_KNOWN + KNOWN_FOR_EACH_NEW * batch.count());
+        seen++) {
+      long position = upcoming.getAsLong();
+      if (position < 0) {
+        break;
+      }
+      left -= position == needed ? 0 : add(batch, queue, position, maxSize);
+    }
+    if (!isRegular) { // no trim takes what the current plan expects, so a plan must not grow for
+                      // ever
+      queue.bytesUntilPlan = (int) Math.max(0, queue.bytesUntilPlan - batch.bytes() / 2);
+    }
+    if (batch.count() > 0) {
+      read(queue, batch);
+    }
+  }
+
+  /** Adds a message to the batch if it has to be read. Returns its size in any case. */
+  private int add(ReadBatch batch, QueueMessages queue, long position, long maxSize) {
+    Chunk chunk = queue.chunkWith(position);
+    if (chunk == null) {
       return 0;
     }
-    List<Extent> extents = pagesOf(chunk).extents();
-    ChunkKey key = new ChunkKey(queue, chunk.first);
-    pages.read(
-        extents,
-        results -> {
-          Chunk current = key.queue().index().at(key.first());
-          if (results.stream().anyMatch(result -> result.record() == null)
-              && current != null
-              && !current.resident
-              && !current.isShed()) {
-            read(current);
-          }
+    int size = chunk.size(chunk.slot(position));
+    if (size <= maxSize && chunk.isReadable() && bufferOf(queue).plan(position, size)) {
+      batch.add(position, size);
+      totals.largestRead = Math.max(totals.largestRead, size);
+    }
+    return size;
+  }
+
+  private ReadBuffer bufferOf(QueueMessages queue) {
+    ReadBuffer buffer = queue.buffer;
+    if (buffer == null) {
+      buffer = new ReadBuffer(queue);
+      queue.buffer = buffer;
+    }
+    return buffer;
+  }
+
+  private void read(QueueMessages queue, ReadBatch batch) {
+    ReadBuffer buffer = bufferOf(queue);
+    trim(queue, buffer, batch.bytes());
+    totals.readingBytes += batch.bytes();
+    batch.read(
+        pages,
+        (position, outcome, message) -> buffer.onRead(position, message),
+        () -> {
+          totals.readingBytes -= batch.bytes();
+          onUsed(queue);
+          resume(queue);
         });
-    return extents.stream().mapToLong(Extent::length).sum();
   }
 
-  /** As {@link MessageStore#onDamagedPages}. */
-  void replace(Iterable<QueueMessages> queues, Predicate<Extent> isDamaged) {
-    long left = MAX_REPLACED_BYTES;
-    for (QueueMessages queue : queues) {
-      for (Chunk chunk = queue.index().after(-1);
-          chunk != null;
-          chunk = queue.index().after(chunk.first)) {
-        if (!dropDamagedPages(queue, chunk, isDamaged) && left > 0) {
-          left -= chunk.bytes;
-          read(chunk);
-        }
+  // ---- memory
+
+  /** Makes room for so many bytes. Deliveries and dead letters can fill a window each. */
+  private void trim(QueueMessages queue, ReadBuffer buffer, long addedBytes) {
+    resizeWindow(queue, -buffer.trimTo(2L * queue.windowBytes + Chunk.FULL_BYTES - addedBytes));
+  }
+
+  /** Keeps a small message that a client has looked up, since the next clients may do so too. */
+  void keep(QueueMessages queue, long position, Message message) {
+    Chunk chunk = queue.chunkWith(position);
+    int size = Totals.sizeOf(message);
+    if (chunk == null || size > Chunk.FULL_BYTES) {
+      return;
+    }
+    if (chunk.resident) {
+      idle.onUsed(chunk);
+      return;
+    }
+    ReadBuffer buffer = bufferOf(queue);
+    if (!buffer.expects(position)) {
+      trim(queue, buffer, size);
+      buffer.plan(position, size);
+      buffer.onRead(position, message);
+      buffer.onTaken(position);
+    }
+    onUsed(queue);
+  }
+
+  private void onUsed(QueueMessages queue) {
+    ReadBuffer buffer = queue.buffer;
+    if (buffer != null) {
+      if (buffer.keptUntil < idle.sweeps()) {
+        buffering.add(queue);
+      }
+      idle.onUsed(buffer);
+    }
+  }
+
+  /** Empties the buffers that nobody uses. The statistics need the first message of a queue. */
+  void sweep() {
+    for (QueueMessages queue : List.copyOf(buffering)) {
+      ReadBuffer buffer = queue.buffer;
+      if (buffer != null && buffer.keptUntil < idle.sweeps()) {
+        buffering.remove(queue);
+        evict(queue, buffer, queue.firstFrom(0));
       }
     }
   }
 
-  /** False if a damaged page remains whose messages are not in memory. */
-  private boolean dropDamagedPages(QueueMessages queue, Chunk chunk, Predicate<Extent> isDamaged) {
-    List<Page> used = chunk.pages == null ? List.of() : chunk.pages.all();
-    List<Page> damaged = used.stream().filter(page -> isDamaged.test(page.extent())).toList();
-    damaged.forEach(page -> page.isDamaged = true);
-    if (chunk.resident && !damaged.isEmpty()) {
-      queue.dropPages(chunk);
-    }
-    return chunk.resident || damaged.isEmpty();
-  }
-
-  /** As {@link MessageStore#retryDamaged}. */
-  void retry(QueueMessages queue, long first) {
-    Chunk chunk = queue.index().at(first);
-    if (chunk != null && chunk.damaged) {
-      chunk.damaged = false;
-      read(chunk);
-    }
-  }
-
-  /** As {@link MessageStore#repair}. */
-  List<Long> repair(QueueMessages queue, long first, Map<Long, Message> messages) {
-    Chunk damaged = queue.index().at(first);
-    if (damaged == null || damaged.resident || !damaged.damaged) {
-      return List.of();
-    }
-    List<Long> missing = new ArrayList<>();
-    for (long position : damaged.positions()) {
-      Message message = messages.get(position);
-      if (message == null || Totals.sizeOf(message) != damaged.size(damaged.slot(position))) {
-        missing.add(position);
-      }
-    }
-    if (missing.isEmpty()) {
-      queue.dropPages(fill(damaged, damaged.positions().stream().map(messages::get).toList()));
-      runWaiting(new ChunkKey(queue, first));
-    }
-    return missing;
+  /**
+   * Takes the messages of a buffer out of memory.
+   *
+   * @param spared the position of one that stays, or -1
+   */
+  void evict(QueueMessages queue, ReadBuffer buffer, long spared) {
+    resizeWindow(queue, -buffer.dropAllBut(spared));
+    queue.bytesUntilPlan = 0;
+    resume(queue);
   }
 }

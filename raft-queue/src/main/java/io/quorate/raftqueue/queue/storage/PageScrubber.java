@@ -11,7 +11,7 @@ final class PageScrubber {
   /** Chunks that one call visits at most, paged or not. */
   private static final int MAX_CHUNKS = 4_096;
 
-  private final PageReader reader;
+  private final ChunkLoader loader;
 
   /** Ids of the queues in this round. */
   private long[] round = {};
@@ -24,8 +24,8 @@ final class PageScrubber {
   /** First position of the last chunk visited. */
   private long first = -1;
 
-  PageScrubber(PageReader reader) {
-    this.reader = reader;
+  PageScrubber(ChunkLoader loader) {
+    this.loader = loader;
   }
 
   /** As {@link MessageStore#scrub}. */
@@ -36,7 +36,7 @@ final class PageScrubber {
       Chunk chunk = queue == null ? null : queue.index().after(first);
       if (queue != null && chunk != null) {
         first = chunk.first;
-        verified += reader.verify(queue, chunk);
+        verified += loader.verify(queue, chunk);
         continue;
       }
       first = -1;

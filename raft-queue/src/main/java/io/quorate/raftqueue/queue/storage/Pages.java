@@ -2,6 +2,7 @@ package io.quorate.raftqueue.queue.storage;
 
 import io.quorate.log.v1.PageRecord;
 import java.io.IOException;
+import java.util.BitSet;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -84,6 +85,32 @@ public interface Pages extends AutoCloseable {
    */
   record PageRead(@Nullable PageRecord record, String failure) {}
 
+  /**
+   * Some messages of a record.
+   *
+   * @param slots of the record; not empty
+   */
+  record Part(Extent extent, BitSet slots) {
+
+    /** Returns what a read of the whole record has of this part. */
+    public PageRead of(PageRead whole) {
+      PageRecord record = whole.record();
+      if (record == null) {
+        return whole;
+      }
+      PageRecord.Builder part =
+          PageRecord.newBuilder()
+              .setQueueId(record.getQueueId())
+              .setFirstPosition(record.getFirstPosition());
+      for (int i = 0; i < Math.min(record.getSlotsCount(), record.getMessagesCount()); i++) {
+        if (slots.get(record.getSlots(i))) {
+          part.addSlots(record.getSlots(i)).addMessages(record.getMessages(i));
+        }
+      }
+      return new PageRead(part.build(), "");
+    }
+  }
+
   /** Prevents the deletion of files while a snapshot is written. Any thread. */
   interface Pin extends AutoCloseable {
 
@@ -114,8 +141,15 @@ public interface Pages extends AutoCloseable {
    */
   @Nullable List<Extent> writeNow(List<PageRecord> records);
 
-  /** Reads records and verifies their checksums. */
+  /** Reads whole records and verifies their checksums. */
   void read(List<Extent> extents, Consumer<List<PageRead>> done);
+
+  /**
+   * Reads single messages, and verifies each by a checksum.
+   *
+   * @param done receives a record for each part, with those of its messages that are intact
+   */
+  void readParts(List<Part> parts, Consumer<List<PageRead>> done);
 
   /**
    * Copies records to the current file.

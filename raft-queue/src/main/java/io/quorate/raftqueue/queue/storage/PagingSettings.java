@@ -38,7 +38,7 @@ public final class PagingSettings {
           ValueTypes.bytes(64 * KIB, GIB),
           "1MiB",
           "Maximum bytes of each queue's next messages that are read back from disk before "
-              + "consumers need them. A queue with slow consumers does not read ahead.");
+              + "consumers need them. A queue with slow consumers reads less ahead.");
 
   public static final Setting<Long> READING_BYTES =
       GROUP.declare(

@@ -1,16 +1,14 @@
 package io.quorate.raftqueue.queue.storage;
 
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.queue.storage.Pages.Extent;
-import io.quorate.raftqueue.queue.storage.Pages.PageRead;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads messages of a queue and leaves them in it. The pages of one chunk are in memory, until
- * those of the next one are read.
+ * Reads messages of a queue and leaves them in it. It has one {@link ReadBatch} in memory at a
+ * time, of about the size of a chunk.
  */
 final class Peek {
 
@@ -20,14 +18,11 @@ final class Peek {
   private final List<Long> positions;
   private final MessageStore.PeekListener listener;
   private final Runnable then;
-  private final boolean keepsChunks;
+  private final boolean keepsMessages;
   private int next;
 
-  /** The pages of the chunk that was looked at last; they may have the next messages too. */
-  private @Nullable ChunkPages current;
-
-  private Places<Page> places = new Places<>();
-  private final Map<Page, PageRead> read = new HashMap<>();
+  /** The messages of the last batch; null for one that is damaged. */
+  private final Map<Long, @Nullable Message> read = new HashMap<>();
 
   /** See {@link MessageStore#peek} and {@link MessageStore#lookUp}. */
   Peek(
@@ -37,42 +32,37 @@ final class Peek {
       List<Long> positions,
       MessageStore.PeekListener listener,
       Runnable then,
-      boolean keepsChunks) {
+      boolean keepsMessages) {
     this.queue = queue;
     this.pages = pages;
     this.reader = reader;
     this.positions = positions;
     this.listener = listener;
     this.then = then;
-    this.keepsChunks = keepsChunks;
+    this.keepsMessages = keepsMessages;
   }
 
   void run() {
     while (next < positions.size()) {
       long position = positions.get(next);
-      Chunk chunk = queue.index().find(position);
-      if (chunk == null || !chunk.has(chunk.slot(position))) {
+      Chunk chunk = queue.chunkWith(position);
+      if (chunk == null) {
         next++; // gone
         continue;
       }
-      int slot = chunk.slot(position);
-      Message message = chunk.message(slot);
-      Page page = message == null && !chunk.damaged ? pageOf(chunk, slot) : null;
-      if (page != null) {
-        PageRead result = read.get(page);
-        if (result == null) {
-          Extent extent = page.extent();
-          pages.read(List.of(extent), results -> onRead(page, extent, results.get(0)));
+      Message message = queue.message(chunk, position);
+      if (message == null && !chunk.isShed()) {
+        if (!read.containsKey(position)) {
+          readBatch();
           return;
         }
-        message = PageReader.find(chunk, slot, places, result.record());
-        if (result.record() == null) {
-          read.remove(page);
-          reader.verify(queue, chunk); // reports the damage
+        message = read.get(position);
+        if (message == null) {
+          reader.chunks().load(chunk); // reports the damage
         }
       }
-      if (keepsChunks && message != null) {
-        reader.keep(chunk, read);
+      if (keepsMessages && message != null) {
+        reader.keep(queue, position, message);
       }
       next++;
       if (!listener.onMessage(position, message)) {
@@ -82,19 +72,24 @@ final class Peek {
     then.run();
   }
 
-  private @Nullable Page pageOf(Chunk paged, int slot) {
-    if (paged.pages != current) {
-      current = paged.pages;
-      places = PageReader.pagesOf(paged).places();
-      read.clear();
+  /** It tries damaged chunks too, because most of their messages can still be verified. */
+  private void readBatch() {
+    read.clear();
+    ReadBatch batch = new ReadBatch(queue);
+    for (int i = next; i < positions.size() && batch.bytes() < Chunk.FULL_BYTES; i++) {
+      long position = positions.get(i);
+      Chunk chunk = queue.chunkWith(position);
+      if (chunk != null && !chunk.isShed() && queue.message(chunk, position) == null) {
+        batch.add(position, chunk.size(chunk.slot(position)));
+      }
     }
-    return places.page(slot);
-  }
-
-  private void onRead(Page page, Extent extent, PageRead result) {
-    if (page.extent() == extent) { // else its record has moved
-      read.put(page, result);
-    }
-    run();
+    batch.read(
+        pages,
+        (position, outcome, message) -> {
+          if (outcome != ReadBatch.Outcome.MOVED) {
+            read.put(position, message);
+          }
+        },
+        this::run);
   }
 }

@@ -29,7 +29,7 @@ public final class QueueMessages {
   private long bodyBytes;
   private long unmeasuredBytes;
 
-  /** Bytes of chunks in memory that are not being written. */
+  /** Bytes of its buffer, and of the chunks in memory that are not being written. */
   private long evictableBytes;
 
   /** Its list in {@link ResidentQueues}, with its neighbours there; -1 if it is in none. */
@@ -38,11 +38,19 @@ public final class QueueMessages {
   @Nullable QueueMessages nextResident;
   @Nullable QueueMessages previousResident;
 
-  /** First position of the chunk after which {@link PageReader#readAhead} has read last. */
-  long readAheadFrom = -1;
+  /** Null while none of its paged messages is in memory or being read. */
+  @Nullable ReadBuffer buffer;
 
-  /** The sweep of {@link IdleChunks} in which it began to deliver that chunk. */
-  int readAheadSweep;
+  /** First position of the chunk whose message was taken last. */
+  long lastTakenChunk = -1;
+
+  /** The window of the {@link PageReader}, and the sweep in which it had that size. */
+  int windowBytes;
+
+  int windowSweep;
+
+  /** When so many more bytes are taken, the {@link PageReader} fills the window again. */
+  int bytesUntilPlan;
 
   /** See {@link #setOrigin}. */
   KeptMessages.@Nullable Range origin;
@@ -119,8 +127,7 @@ public final class QueueMessages {
   }
 
   public boolean has(long position) {
-    Chunk chunk = index.find(position);
-    return chunk != null && chunk.has(chunk.slot(position));
+    return chunkWith(position) != null;
   }
 
   /** The position of the first message at or after a position; -1 if there is none. */
@@ -163,15 +170,31 @@ public final class QueueMessages {
     return -1;
   }
 
-  /** The message at a position; null if it is gone or paged out. */
+  /** The message at a position; null if it is gone, or only on disk. */
   public @Nullable QueuedMessage get(long position) {
+    Chunk chunk = chunkWith(position);
+    Message message = chunk == null ? null : message(chunk, position);
+    return chunk == null || message == null
+        ? null
+        : new QueuedMessage(position, message, chunk.deliveryCount(chunk.slot(position)));
+  }
+
+  /** Returns null if the message is gone. */
+  @Nullable Chunk chunkWith(long position) {
     Chunk chunk = index.find(position);
-    int slot = chunk == null ? 0 : chunk.slot(position);
-    if (chunk == null || !chunk.resident || !chunk.has(slot)) {
-      return null;
+    return chunk != null && chunk.has(chunk.slot(position)) ? chunk : null;
+  }
+
+  /** Returns a message of this chunk, or null if it is only on disk. */
+  @Nullable Message message(Chunk chunk, long position) {
+    if (chunk.resident) {
+      return chunk.message(chunk.slot(position));
     }
-    Message message = chunk.message(slot);
-    return message == null ? null : new QueuedMessage(position, message, chunk.deliveryCount(slot));
+    return buffer == null ? null : buffer.get(position);
+  }
+
+  long bufferedBytes() {
+    return buffer == null ? 0 : buffer.bytes();
   }
 
   /** Bytes of body and properties of a message. */
@@ -441,6 +464,9 @@ public final class QueueMessages {
       totals.savedBytes -= chunk.isSaved() ? size : 0;
       releaseMemory(chunk, slot);
     }
+    if (buffer != null) {
+      buffer.remove(chunk.first + slot);
+    }
     long before = chunk.digest;
     chunk.remove(slot);
     totals.digest.add(chunk.digest - before);
@@ -542,6 +568,9 @@ public final class QueueMessages {
       }
       chunk = next;
     }
+    if (buffer != null) {
+      buffer.removeGone();
+    }
     return before - count;
   }
 
@@ -611,8 +640,8 @@ public final class QueueMessages {
   /**
    * The next chunk to be paged out, or null. It is the first in memory after {@code sparedBytes};
    * if there is none, the last. As many bytes are spared where the queue delivers, which is far
-   * behind the head if many messages are unacknowledged. Otherwise each delivery would read its
-   * page again.
+   * behind the head if many messages are unacknowledged. Otherwise it would have to read these
+   * messages again.
    */
   @Nullable Chunk nextToPageOut(long sparedBytes) {
     long spared = 0;
@@ -621,7 +650,7 @@ public final class QueueMessages {
       if (chunk.writing) {
         continue;
       }
-      if (chunk.first == readAheadFrom) {
+      if (chunk.first == lastTakenChunk) {
         spared = 0;
       }
       if (spared >= sparedBytes) {

@@ -30,14 +30,17 @@ final class Totals {
   /** Bytes of messages in memory, each counted once. */
   long pageableBytes;
 
-  /** The part of {@link #pageableBytes} in chunks that are {@link Chunk#isSaved saved}. */
+  /** The part of {@link #pageableBytes} in {@link Chunk#isSaved saved} chunks, and in buffers. */
   long savedBytes;
 
   /** Bytes of chunks that are being written. */
   long writingBytes;
 
-  /** Bytes of chunks that are being read. */
+  /** Bytes of messages and chunks that are being read. */
   long readingBytes;
+
+  /** See {@link MessageStore#pollLargestRead}. */
+  long largestRead;
 
   /** Messages in paged chunks. */
   long pagedMessages;

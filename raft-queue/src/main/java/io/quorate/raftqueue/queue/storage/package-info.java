@@ -4,7 +4,9 @@
  *
  * <ul>
  *   <li>{@code QueueMessages}: the messages of one queue, in chunks of up to 256
- *   <li>{@code PageWriter}, {@code PageReader}: chunks leave memory and return
+ *   <li>{@code PageWriter}: chunks leave memory
+ *   <li>{@code PageReader}: single messages return, in the order in which they are needed
+ *   <li>{@code ChunkLoader}: whole chunks return, to be written again or repaired
  *   <li>{@code SnapshotWriter}, {@code SnapshotReader}: snapshots, which name page records instead
  *       of copying them
  * </ul>

@@ -45,11 +45,13 @@ class IdleChunksTest {
   private void consume(QueueMessages queue, int count) {
     for (int i = 0; i < count; i++) {
       long position = queue.firstFrom(0);
-      store.load(queue, position, () -> {});
-      store.readAhead(queue, position);
+      store.load(queue, position, StoredMessages.after(position), () -> {});
       readBytes += store.readingBytes();
       finishIo();
       assertThat(queue.get(position)).isNotNull();
+      store.onTaken(queue, position, StoredMessages.after(position));
+      readBytes += store.readingBytes();
+      finishIo();
       queue.remove(position);
       queue.endRemoval();
     }
@@ -99,36 +101,46 @@ class IdleChunksTest {
   }
 
   @Test
-  void aSlowConsumerReadsEachPageOnceAndKeepsOnlyThat() {
+  void aSlowConsumerReadsEachMessageOnceAndKeepsFew() {
     QueueMessages queue = store.createQueue(1, 1);
     publish(queue, 3_000);
     rest();
-    consume(queue, 20); // the short first chunk makes any consumer look fast once
-    rest();
-    readBytes = 0;
     long bytes = queue.bytes();
 
     while (queue.count() > 0) {
       consume(queue, 10);
       passSecond();
-      assertThat(store.pageableBytes()).isLessThan(2 * Chunk.FULL_BYTES);
+      assertThat(store.pageableBytes()).isLessThan(3 * IdleChunks.HEAD_BYTES);
     }
 
     assertThat(readBytes).isLessThanOrEqualTo(bytes);
   }
 
   @Test
-  void aFastConsumerFindsItsPagesReadAhead() {
+  void aFastConsumerFindsItsMessagesReadAhead() {
     QueueMessages queue = store.createQueue(1, 1);
     publish(queue, 10_000);
     rest();
 
-    consume(queue, 20);
+    consume(queue, 1_000);
     while (queue.count() >= 500) {
-      assertThat(queue.get(queue.firstFrom(0) + 499)).isNotNull();
+      assertThat(queue.get(queue.firstFrom(0) + 200)).isNotNull();
       consume(queue, 500);
       passSecond();
     }
+  }
+
+  @Test
+  void theFirstMessageStaysInMemoryWhenItsConsumerStops() {
+    QueueMessages queue = store.createQueue(1, 1);
+    publish(queue, 10_000);
+    rest();
+
+    consume(queue, 3_000);
+    rest();
+
+    assertThat(queue.get(3_001)).isNotNull();
+    assertThat(queue.bufferedBytes()).isEqualTo(queue.size(3_001));
   }
 
   @Test
@@ -157,7 +169,7 @@ class IdleChunksTest {
   }
 
   @Test
-  void lookupsOfSingleMessagesReadTheirPageOnceWhileTheyGoOn() {
+  void lookupsOfOneMessageReadItOnceWhileTheyGoOn() {
     QueueMessages queue = store.createQueue(1, 1);
     publish(queue, 10_000);
     rest();
@@ -165,7 +177,7 @@ class IdleChunksTest {
     assertThat(lookUp(queue, 5_000, 1)).isFalse();
     for (int second = 0; second < 20; second++) {
       passSecond();
-      assertThat(lookUp(queue, 5_001 + second, 1)).isTrue();
+      assertThat(lookUp(queue, 5_000, 1)).isTrue();
     }
 
     rest();
@@ -200,7 +212,7 @@ class IdleChunksTest {
     assertThat(store.unwrittenBytes()).isLessThan(store.bytes() / 10);
 
     queues.forEach(queue -> consume(queue, 20));
-    assertThat(store.pageableBytes()).isEqualTo(store.bytes());
+    assertThat(store.pageableBytes()).isPositive();
     assertThat(store.unwrittenBytes()).as("what was read from pages").isZero();
   }
 
@@ -267,8 +279,8 @@ class IdleChunksTest {
         queue.endRemoval();
       }
       case 2 -> {
-        store.load(queue, position, () -> {});
-        store.readAhead(queue, position);
+        store.load(queue, position, StoredMessages.after(position), () -> {});
+        store.onTaken(queue, position, StoredMessages.after(position));
       }
       case 3 -> queue.capture();
       case 4 -> isDiskFull = random.nextInt(3) == 0;

@@ -36,6 +36,10 @@ public final class MemoryPages implements Pages {
   private final BooleanSupplier unreadable;
   private final BooleanSupplier unforced;
   private final Set<Extent> used = new HashSet<>();
+
+  /** The reader looks at the whole record before it reports the damage of a message. */
+  private final Set<Extent> failingOnceMore = new HashSet<>();
+
   private final List<File> files = new ArrayList<>();
   private BooleanSupplier mayMove = () -> true;
   private int pins;
@@ -186,11 +190,28 @@ public final class MemoryPages implements Pages {
         });
   }
 
+  @Override
+  public void readParts(List<Part> parts, Consumer<List<PageRead>> done) {
+    io.execute(
+        () -> {
+          List<PageRead> results = parts.stream().map(this::readPart).toList();
+          owner.execute(() -> done.accept(results));
+        });
+  }
+
+  private PageRead readPart(Part part) {
+    PageRead result = part.of(read(part.extent()));
+    if (result.record() == null) {
+      failingOnceMore.add(part.extent());
+    }
+    return result;
+  }
+
   private PageRead read(Extent extent) {
     if (!used.contains(extent)) {
       return new PageRead(null, extent + " was released");
     }
-    if (unreadable.getAsBoolean()) {
+    if (failingOnceMore.remove(extent) || unreadable.getAsBoolean()) {
       return new PageRead(null, extent + ": simulated damage");
     }
     return new PageRead(peek(extent), "");

@@ -17,7 +17,18 @@ import org.jspecify.annotations.Nullable;
 /** Reads the messages of a {@link MessageStore} with {@link MemoryPages}, loaded or paged. */
 public final class StoredMessages {
 
+  /** Reads nothing ahead. */
+  public static final ReadOrder ALONE = messages -> () -> -1;
+
   private StoredMessages() {}
+
+  /** The order of a plain backlog, behind a position. */
+  public static ReadOrder after(long position) {
+    return messages -> {
+      long[] last = {position};
+      return () -> last[0] = last[0] < 0 ? -1 : messages.firstFrom(last[0] + 1);
+    };
+  }
 
   /** All messages of a queue, in order. */
   public static List<QueuedMessage> of(MessageStore store, QueueMessages queue) {
@@ -83,7 +94,9 @@ public final class StoredMessages {
     long paged = 0;
     long chunks = 0;
     for (QueueMessages queue : queues) {
-      long evictable = 0;
+      long evictable = bufferedBytes(queue);
+      loaded += evictable;
+      saved += evictable;
       for (Chunk chunk : queue.index().all()) {
         chunks++;
         evictable += chunk.resident && !chunk.writing ? chunk.bytes : 0;
@@ -107,6 +120,17 @@ public final class StoredMessages {
       assertThat(store.residentBytes()).isZero();
       assertThat(store.pagedBytes()).isZero();
     }
+  }
+
+  private static long bufferedBytes(QueueMessages queue) {
+    long bytes = 0;
+    for (long at = queue.firstFrom(0);
+        at >= 0 && queue.buffer != null;
+        at = queue.firstFrom(at + 1)) {
+      bytes += queue.buffer.get(at) == null ? 0 : queue.size(at);
+    }
+    assertThat(queue.bufferedBytes()).isEqualTo(bytes);
+    return bytes;
   }
 
   /** Checks that exactly the page records of chunks are in use. */

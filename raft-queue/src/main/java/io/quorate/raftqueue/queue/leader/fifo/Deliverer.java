@@ -25,12 +25,14 @@ import io.quorate.raftqueue.queue.leader.turns.Turn;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.queue.storage.QueuedMessage;
+import io.quorate.raftqueue.queue.storage.ReadOrder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariants: a message is delivered to one consumer at a time. With auto-ack a message is sent
  * after its ack is applied, so at most once.
  */
-public final class Deliverer {
+public final class Deliverer implements ReadOrder {
 
   /**
    * A cancel or a drain: confirmed when the last message with auto-ack was sent to its consumer.
@@ -201,16 +203,21 @@ public final class Deliverer {
       if (message == null) {
         if (!loading && mayLoad(dispatch, messages, position)) {
           loading = true;
-          queue.load(messages, position, () -> loading = false);
+          queue.load(messages, position, this, () -> loading = false);
         }
         return true;
       }
       if (!deliver(dispatch, state, withFeedback(state, message, turn), turn)) {
         return true; // until the watermark is raised, or the catalog or a node has answered
       }
-      queue.context.state().store().readAhead(messages, position);
+      queue.context.state().store().onTaken(messages, position, this);
     }
     return false;
+  }
+
+  @Override
+  public LongSupplier upcoming(QueueMessages messages) {
+    return queue.states.upcoming(messages);
   }
 
   /** Before the delivery: a consumer without acks gets the message when its queue has lost it. */

@@ -12,15 +12,18 @@ import io.quorate.raftqueue.queue.leader.turns.ScheduledQueue;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.queue.storage.QueuedMessage;
+import io.quorate.raftqueue.queue.storage.ReadOrder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A letter that its target does not take is tried again, in turn with the others. When one that
  * no queue wants holds back too many later ones, it is parked: see {@link ParkedLetters}.
  */
-public abstract class Forwarder {
+public abstract class Forwarder implements ReadOrder {
 
   private enum State {
     WAITING,
@@ -360,12 +363,13 @@ public abstract class Forwarder {
       QueuedMessage message = messages.get(letter.position);
       if (message == null) {
         loading = true;
-        queue.load(messages, letter.position, () -> loading = false);
+        queue.load(messages, letter.position, this, () -> loading = false);
         return;
       }
       letter.isUnwanted = false;
       letter.sentNanos = context.burstNanos();
       change(letter, State.SENT);
+      context.state().store().onTaken(messages, letter.position, this);
       QueueState state = Objects.requireNonNull(queue.state());
       DeadLetter forwarded =
           new DeadLetter(
@@ -378,6 +382,12 @@ public abstract class Forwarder {
               messages.value(Column.BY_NEW_LIMIT, letter.position) != 0);
       sender.accept(forwarded, fate -> onForwarded(key, fate));
     }
+  }
+
+  @Override
+  public LongSupplier upcoming(QueueMessages messages) {
+    Iterator<Letter> letters = waiting.values().iterator();
+    return () -> letters.hasNext() ? letters.next().position : -1;
   }
 
   /** Parked dead letters take the place of those that have just been tried. */

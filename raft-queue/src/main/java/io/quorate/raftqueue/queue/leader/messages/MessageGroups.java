@@ -3,12 +3,17 @@ package io.quorate.raftqueue.queue.leader.messages;
 import io.quorate.raftqueue.queue.leader.consumers.Consumer;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.PriorityQueue;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -337,6 +342,68 @@ public final class MessageGroups {
     }
   }
 
+  /**
+   * Guesses the next messages. Nobody knows which consumer has room next, so it takes one in turn
+   * for each receiver, and one of those that the search has not passed yet.
+   */
+  LongSupplier upcoming(LongSupplier ready) {
+    ArrayDeque<LongSupplier> turns = new ArrayDeque<>();
+    receivers.entrySet().stream()
+        .filter(entry -> entry.getKey() == ANY || entry.getKey() instanceof Consumer)
+        .map(Map.Entry::getValue)
+        .sorted(Comparator.comparing(TreeMap::firstKey))
+        .forEach(listed -> turns.add(new Waiting(listed)));
+    turns.add(ready);
+    return () -> {
+      while (!turns.isEmpty()) {
+        LongSupplier turn = turns.remove();
+        long position = turn.getAsLong();
+        if (position >= 0) {
+          turns.add(turn);
+          return position;
+        }
+      }
+      return -1;
+    };
+  }
+
+  /** Supplies the waiting messages of one receiver's groups by their positions, and then -1. */
+  private static final class Waiting implements LongSupplier {
+
+    /**
+     * @param index among the waiting messages of the group
+     */
+    private record Next(long position, Group group, int index) {}
+
+    private final Iterator<Group> laterGroups;
+    private final PriorityQueue<Next> heads =
+        new PriorityQueue<>(Comparator.comparingLong(Next::position));
+
+    Waiting(TreeMap<Long, Group> listed) {
+      laterGroups = listed.values().iterator();
+      add(laterGroups.next(), 0);
+    }
+
+    private void add(Group group, int index) {
+      if (index < group.waiting.size()) {
+        heads.add(new Next(group.waiting.get(index), group, index));
+      }
+    }
+
+    @Override
+    public long getAsLong() {
+      Next next = heads.poll();
+      if (next == null) {
+        return -1;
+      }
+      add(next.group(), next.index() + 1);
+      if (next.index() == 0 && laterGroups.hasNext()) {
+        add(laterGroups.next(), 0);
+      }
+      return next.position();
+    }
+  }
+
   /** Positions in order, each once. */
   static final class Positions {
     private long[] values = new long[4];
@@ -349,6 +416,14 @@ public final class MessageGroups {
 
     long first() {
       return values[from];
+    }
+
+    int size() {
+      return to - from;
+    }
+
+    long get(int index) {
+      return values[from + index];
     }
 
     void add(long position) {

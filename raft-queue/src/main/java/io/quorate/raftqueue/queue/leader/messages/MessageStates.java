@@ -7,6 +7,7 @@ import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -366,6 +367,12 @@ public final class MessageStates implements MessageView {
     long first = ready.firstOfLowestPriority(messages, heldBack(messages));
     long waiting = groups == null ? -1 : groups.firstWaiting(messages, false, heldBack(messages));
     return waiting >= 0 && (first < 0 || waiting < first) ? waiting : first;
+  }
+
+  /** As {@link io.quorate.raftqueue.queue.storage.ReadOrder#upcoming}, for deliveries. */
+  public LongSupplier upcoming(QueueMessages messages) {
+    LongSupplier next = ready.upcoming(messages, heldBack(messages));
+    return groups == null ? next : groups.upcoming(next);
   }
 
   public boolean hasPriorities() {

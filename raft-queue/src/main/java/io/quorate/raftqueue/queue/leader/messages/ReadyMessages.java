@@ -5,11 +5,14 @@ import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 
 /**
  * The order of the ready messages of one queue: by priority, the highest first, then by position.
@@ -29,6 +32,9 @@ public final class ReadyMessages {
 
   /** A longer queue lists one of so many messages at most, which takes a byte for each message. */
   private static final int MESSAGES_PER_LISTED = 64;
+
+  /** A look ahead ends at so many messages in a row that are not next. */
+  private static final int MAX_PASSED = 4_096;
 
   /** The value of {@link Column#PRIORITY} for messages of the default priority. */
   private static final long DEFAULT = 0;
@@ -124,6 +130,52 @@ public final class ReadyMessages {
     }
     level.cursor = position < 0 ? Math.max(level.cursor, messages.nextPosition()) : position;
     return position;
+  }
+
+  /** Supplies the ready messages in their order and then -1, and moves no cursor. */
+  LongSupplier upcoming(QueueMessages messages, LongPredicate heldBack) {
+    return new Upcoming(messages, heldBack);
+  }
+
+  private final class Upcoming implements LongSupplier {
+    private final QueueMessages messages;
+    private final LongPredicate heldBack;
+    private final Iterator<Map.Entry<Long, Level>> lowerLevels = levels.entrySet().iterator();
+    private Iterator<Long> requeued = Collections.emptyIterator();
+    private long priority;
+
+    /** Where the search of this level goes on; -1 at its end. */
+    private long cursor = -1;
+
+    Upcoming(QueueMessages messages, LongPredicate heldBack) {
+      this.messages = messages;
+      this.heldBack = heldBack;
+    }
+
+    @Override
+    public long getAsLong() {
+      int passed = 0;
+      while (!requeued.hasNext()) {
+        long position = cursor < 0 ? -1 : messages.firstFrom(cursor);
+        if (position >= 0) {
+          cursor = position + 1;
+          if ((levels.size() == 1 || messages.value(Column.PRIORITY, position) == priority)
+              && !heldBack.test(position)) {
+            return position;
+          } else if (++passed == MAX_PASSED) {
+            return -1;
+          }
+        } else if (lowerLevels.hasNext()) {
+          Map.Entry<Long, Level> level = lowerLevels.next();
+          priority = level.getKey();
+          requeued = level.getValue().requeued.iterator();
+          cursor = level.getValue().cursor;
+        } else {
+          return -1;
+        }
+      }
+      return requeued.next();
+    }
   }
 
   /** A message was delivered or acked. */

@@ -10,6 +10,7 @@ import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
 import io.quorate.raftqueue.queue.leader.context.Timer;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import io.quorate.raftqueue.queue.storage.ReadOrder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -128,16 +129,16 @@ public abstract class ScheduledQueue implements QueueListener {
   public abstract int deliver(int maxSteps);
 
   /** Reads a message from its page. The queue then delivers in the same burst. */
-  public final void load(QueueMessages messages, long position, Runnable loaded) {
+  public final void load(QueueMessages messages, long position, ReadOrder order, Runnable loaded) {
     MessageStore store = context.state().store();
     store.load(
         messages,
         position,
+        order,
         () -> {
           loaded.run();
           scheduler.turns.onLoaded(this);
         });
-    store.readAhead(messages, position);
   }
 
   public final Timer schedule(Runnable task, long delayMs) {

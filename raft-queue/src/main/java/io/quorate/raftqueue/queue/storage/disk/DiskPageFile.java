@@ -17,6 +17,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,10 +76,12 @@ final class DiskPageFile implements Pages.PageFile {
   /** Held while {@link #channel} is read from or taken away. */
   private final Object reading = new Object();
 
-  /** Null once the file is complete and on disk. Then each read opens it. */
+  /** Null once the file is complete and on disk. Then each {@link Reader} opens it. */
   private volatile @Nullable FileChannel channel;
 
   private volatile long end;
+
+  private final AtomicLong bytesReadInVain = new AtomicLong();
 
   /** Whether the file was missing in the snapshot. Later snapshots still name it. */
   private boolean missing;
@@ -160,7 +163,10 @@ final class DiskPageFile implements Pages.PageFile {
     return (sealed ? end : receivedEnd) - usedBytes;
   }
 
-  /** The less of a file is unused, the more is copied for each byte that is freed. */
+  /**
+   * The less of a file is unused, the more is copied for each byte that is freed. A copy also gives
+   * the records of earlier releases an index, which pays once its lack has cost more than the copy.
+   */
   boolean isWorthCompacting(Pages.Room room) {
     if (hasShrunk) {
       hasShrunk = false;
@@ -170,6 +176,7 @@ final class DiskPageFile implements Pages.PageFile {
     long length = gain + usedBytes;
     boolean hasSettled = room.nowNanos() - shrunkNanos >= SETTLED_NANOS;
     return (sealed && gain > length * 3 / 4)
+        || (!room.isScarce() && bytesReadInVain.get() > 2 * length)
         || (gain >= MIN_GAIN_BYTES
             && (room.isScarce() ? gain >= length / 32 : hasSettled && gain >= length / 8));
   }
@@ -198,7 +205,7 @@ final class DiskPageFile implements Pages.PageFile {
     Tail tail = new Tail();
     OutputStream out = new BufferedOutputStream(tail, SLICE);
     for (PageRecord record : records) {
-      PageFormat.encode(record, out);
+      PageFormat.encodePage(record, out);
     }
     out.flush();
     end = tail.position;
@@ -227,26 +234,58 @@ final class DiskPageFile implements Pages.PageFile {
   }
 
   byte[] read(Extent extent) throws IOException {
-    synchronized (reading) {
-      FileChannel current = channel;
-      if (current != null) {
-        return read(current, extent);
-      }
-    }
-    try (FileChannel in = FileChannel.open(path, StandardOpenOption.READ)) {
-      return read(in, extent);
+    try (Reader in = reader()) {
+      return in.read(extent.offset(), extent.length());
     }
   }
 
-  private static byte[] read(FileChannel in, Extent extent) throws IOException {
-    ByteBuffer buffer = ByteBuffer.allocate(extent.length());
-    while (buffer.position() < extent.length()) {
-      buffer.limit(Math.min(extent.length(), buffer.position() + SLICE));
-      if (in.read(buffer, extent.offset() + buffer.position()) < 0) {
+  Reader reader() {
+    return new Reader();
+  }
+
+  /** A series of reads, which opens a file without a handle only once. */
+  final class Reader implements AutoCloseable {
+    private @Nullable FileChannel own;
+
+    byte[] read(long offset, int length) throws IOException {
+      synchronized (reading) {
+        FileChannel current = channel;
+        if (current != null) {
+          return readFully(current, offset, length);
+        }
+      }
+      if (own == null) {
+        own = FileChannel.open(path, StandardOpenOption.READ);
+      }
+      return readFully(own, offset, length);
+    }
+
+    @Override
+    public void close() {
+      try {
+        if (own != null) {
+          own.close();
+        }
+      } catch (IOException e) {
+        // Nothing was written through this handle.
+      }
+    }
+  }
+
+  private static byte[] readFully(FileChannel in, long offset, int length) throws IOException {
+    ByteBuffer buffer = ByteBuffer.allocate(length);
+    while (buffer.position() < length) {
+      buffer.limit(Math.min(length, buffer.position() + SLICE));
+      if (in.read(buffer, offset + buffer.position()) < 0) {
         throw new EOFException("unexpected end of file");
       }
     }
     return buffer.array();
+  }
+
+  /** A record without an index was read for only some of its messages. */
+  void onReadInVain(long bytes) {
+    bytesReadInVain.addAndGet(bytes);
   }
 
   private FileChannel handle() throws ClosedChannelException {

@@ -192,6 +192,15 @@ public final class DiskPages implements Pages {
         });
   }
 
+  @Override
+  public void readParts(List<Part> parts, Consumer<List<PageRead>> done) {
+    submit(
+        () -> {
+          List<PageRead> results = PageDirectory.readParts(parts);
+          owner.execute(() -> done.accept(results));
+        });
+  }
+
   // ---- compaction
 
   @Override

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.queue.storage.disk;
 import io.quorate.log.v1.PageRecord;
 import io.quorate.raftqueue.queue.storage.Pages.Extent;
 import io.quorate.raftqueue.queue.storage.Pages.PageRead;
+import io.quorate.raftqueue.queue.storage.Pages.Part;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
@@ -10,9 +11,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -166,16 +171,61 @@ final class PageDirectory {
     }
   }
 
+  /** Reads each file in the order of its offsets, and returns the results in the given order. */
+  static List<PageRead> readParts(List<Part> parts) {
+    Map<DiskPageFile, List<Integer>> byFile = new LinkedHashMap<>();
+    for (int i = 0; i < parts.size(); i++) {
+      DiskPageFile file = (DiskPageFile) parts.get(i).extent().file();
+      byFile.computeIfAbsent(file, any -> new ArrayList<>()).add(i);
+    }
+    PageRead[] results = new PageRead[parts.size()];
+    byFile.forEach(
+        (file, indexes) -> {
+          indexes.sort(Comparator.comparingLong(i -> parts.get(i).extent().offset()));
+          try (DiskPageFile.Reader in = file.reader()) {
+            indexes.forEach(i -> results[i] = readPart(file, in, parts.get(i)));
+          }
+        });
+    return Arrays.asList(results);
+  }
+
+  private static PageRead readPart(DiskPageFile file, DiskPageFile.Reader in, Part part) {
+    Extent extent = part.extent();
+    try {
+      PageRecord indexed =
+          RecordIndex.read(
+              (from, length) -> in.read(extent.offset() + from, length),
+              extent.length(),
+              part.slots());
+      if (indexed != null) {
+        return new PageRead(indexed, "");
+      }
+      PageRecord whole = PageFormat.decode(in.read(extent.offset(), extent.length()));
+      if (RecordIndex.isWorthwhile(whole)) {
+        int unwanted = whole.getMessagesCount() - part.slots().cardinality();
+        file.onReadInVain((long) extent.length() * unwanted / whole.getMessagesCount());
+      }
+      return part.of(new PageRead(whole, ""));
+    } catch (IOException e) {
+      return new PageRead(null, "page file " + extent + ": " + text(e));
+    }
+  }
+
   private static String text(IOException e) {
     return e.getMessage() == null || e instanceof FileSystemException
         ? e.toString()
         : e.getMessage();
   }
 
-  /** Copies a record to the current file; null if that fails. */
+  /** Copies a record to the current file, and adds an index if it lacks one; null on failure. */
   synchronized @Nullable Extent copy(Extent extent) {
     try {
       byte[] bytes = ((DiskPageFile) extent.file()).read(extent);
+      PageRecord plain = RecordIndex.isIn(bytes) ? null : PageFormat.decode(bytes);
+      if (plain != null && RecordIndex.isWorthwhile(plain)) {
+        List<Extent> written = append(List.of(plain));
+        return written == null ? null : written.get(0);
+      }
       PageFormat.check(bytes);
       DiskPageFile file = currentFile();
       long offset = file.write(bytes, bytes.length);

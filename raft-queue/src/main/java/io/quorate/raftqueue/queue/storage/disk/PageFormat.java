@@ -15,7 +15,10 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
-/** Format of a record in a page file: {@code length:4 crc32c:4 record}. */
+/**
+ * Format of a record in a page file: {@code length:4 crc32c:4 record}. A record of several messages
+ * has a {@link RecordIndex}.
+ */
 final class PageFormat {
 
   /** Bytes of length and checksum. */
@@ -24,7 +27,7 @@ final class PageFormat {
   private PageFormat() {}
 
   static int size(PageRecord record) {
-    return HEADER + record.getSerializedSize();
+    return HEADER + record.getSerializedSize() + RecordIndex.addedBytes(record);
   }
 
   /**
@@ -33,25 +36,42 @@ final class PageFormat {
    * @return the index after the record
    */
   static int encode(PageRecord record, byte[] buffer, int at) throws IOException {
-    int length = record.getSerializedSize();
+    int length = size(record) - HEADER;
     int start = at + HEADER;
     CodedOutputStream out = CodedOutputStream.newInstance(buffer, start, length);
-    record.writeTo(out);
-    out.flush();
+    RecordIndex.write(
+        record,
+        out,
+        (message, bytes) -> crc(buffer, start + out.getTotalBytesWritten() - bytes, bytes));
+    out.checkNoSpaceLeft();
     ByteBuffer.wrap(buffer, at, HEADER).putInt(length).putInt(crc(buffer, start, length));
     return start + length;
   }
 
-  /** Writes a record without a copy of it, at the price of a second pass for the checksum. */
+  private interface Content {
+    void writeTo(OutputStream out) throws IOException;
+  }
+
+  /** Writes a record without a copy of it, at the price of further passes for the checksums. */
+  static void encodePage(PageRecord record, OutputStream out) throws IOException {
+    encode(
+        size(record) - HEADER,
+        target -> {
+          CodedOutputStream coded = CodedOutputStream.newInstance(target);
+          RecordIndex.write(record, coded, (message, bytes) -> crc(message::writeTo));
+          coded.flush();
+        },
+        out);
+  }
+
+  /** As {@link #encodePage}, for a record of another kind. */
   static void encode(MessageLite record, OutputStream out) throws IOException {
-    CRC32C crc = new CRC32C();
-    record.writeTo(new CheckedOutputStream(OutputStream.nullOutputStream(), crc));
-    out.write(
-        ByteBuffer.allocate(HEADER)
-            .putInt(record.getSerializedSize())
-            .putInt((int) crc.getValue())
-            .array());
-    record.writeTo(out);
+    encode(record.getSerializedSize(), record::writeTo, out);
+  }
+
+  private static void encode(int length, Content content, OutputStream out) throws IOException {
+    out.write(ByteBuffer.allocate(HEADER).putInt(length).putInt(crc(content)).array());
+    content.writeTo(out);
   }
 
   /**
@@ -110,7 +130,8 @@ final class PageFormat {
           "unknown format: expected version %d, got %d"
               .formatted(Pages.FORMAT_VERSION, record.getVersion()));
     }
-    return mayShare ? copySmallMessages(record, bytes.length) : record;
+    PageRecord content = record.toBuilder().clearIndex().clearChecksums().build();
+    return mayShare ? copySmallMessages(content, bytes.length) : content;
   }
 
   private static PageRecord copySmallMessages(PageRecord record, int arrayBytes)
@@ -125,7 +146,13 @@ final class PageFormat {
     return copy.build();
   }
 
-  private static int crc(byte[] bytes, int offset, int length) {
+  private static int crc(Content content) throws IOException {
+    CRC32C crc = new CRC32C();
+    content.writeTo(new CheckedOutputStream(OutputStream.nullOutputStream(), crc));
+    return (int) crc.getValue();
+  }
+
+  static int crc(byte[] bytes, int offset, int length) {
     CRC32C crc = new CRC32C();
     crc.update(bytes, offset, length);
     return (int) crc.getValue();

@@ -33,6 +33,12 @@ public final class ReadOnlyPages extends NoPages {
     done.accept(extents.stream().map(this::read).toList());
   }
 
+  /** It reads whole records, so that any damage of a backup is found. */
+  @Override
+  public void readParts(List<Part> parts, Consumer<List<PageRead>> done) {
+    done.accept(parts.stream().map(part -> part.of(read(part.extent()))).toList());
+  }
+
   private PageRead read(Extent extent) {
     try (RandomAccessFile file =
         new RandomAccessFile(directory.resolve(extent.file().name()).toFile(), "r")) {

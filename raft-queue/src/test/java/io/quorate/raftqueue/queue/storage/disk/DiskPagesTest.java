@@ -19,6 +19,7 @@ import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.QueuedMessage;
+import io.quorate.raftqueue.queue.storage.StoredMessages;
 import io.quorate.raftqueue.shard.ShardSnapshot;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -158,7 +159,7 @@ class DiskPagesTest {
     QueueState found = state.queue(queue);
     assertThat(found).isNotNull();
     assertThat(found.messages().has(position)).isTrue();
-    state.store().load(found.messages(), position, () -> {});
+    state.store().load(found.messages(), position, StoredMessages.ALONE, () -> {});
     return found.messages().get(position);
   }
 

@@ -17,6 +17,7 @@ import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.queue.storage.QueuedMessage;
+import io.quorate.raftqueue.queue.storage.StoredMessages;
 import io.quorate.raftqueue.shard.ShardSnapshot;
 import io.quorate.raftqueue.system.DurableFiles;
 import java.io.BufferedInputStream;
@@ -153,7 +154,7 @@ final class DiskReplica implements AutoCloseable {
           its.headMap(queue.nextPosition())
               .forEach(
                   (position, body) -> {
-                    store().load(queue, position, () -> {});
+                    store().load(queue, position, StoredMessages.after(position), () -> {});
                     QueuedMessage found = queue.get(position);
                     if (found == null || !found.message().getBody().equals(body)) {
                       throw new AssertionError("queue " + id + " lacks message " + position);
