@@ -78,6 +78,22 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
   private record Proposal(byte[] entry, @Nullable Object context) {}
 
+  /** Where the messages go that leave memory. By default none does. */
+  interface Disk {
+    default PageBudget budget() {
+      return PageBudget.unlimited();
+    }
+
+    default Pages open(Executor owner) {
+      return new NoPages();
+    }
+
+    /** What the other replicas answer when a page is damaged. */
+    default Map<Long, Message> fetch(List<Long> positions) {
+      return Map.of();
+    }
+  }
+
   private QueueSettings settings = QueueSettings.NONE;
   private boolean silent;
   private List<String> orphans = List.of();
@@ -135,6 +151,7 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   private final Set<Long> queues = new TreeSet<>(List.of(1L));
   private final boolean autoDelete;
   private final VhostBytes vhostBytes = new VhostBytes();
+  private final Disk disk;
   private final ShardReplica replica;
   private Runnable afterBurst = () -> {};
   private CompletableFuture<Void> refreshed = CompletableFuture.completedFuture(null);
@@ -153,6 +170,12 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   }
 
   SteppedShard(Set<Integer> nodes, boolean autoDelete, Consumer<String> events, int ackDelayUs) {
+    this(nodes, autoDelete, events, ackDelayUs, new Disk() {});
+  }
+
+  SteppedShard(
+      Set<Integer> nodes, boolean autoDelete, Consumer<String> events, int ackDelayUs, Disk disk) {
+    this.disk = disk;
     this.autoDelete = autoDelete;
     this.events = events;
     linked.addAll(nodes);
@@ -485,7 +508,7 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
   @Override
   public PageBudget pageBudget() {
-    return PageBudget.unlimited();
+    return disk.budget();
   }
 
   @Override
@@ -500,13 +523,13 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
   @Override
   public Pages openPages(int shard, @Nullable Path snapshotFiles, Executor owner) {
-    return new NoPages();
+    return disk.open(owner);
   }
 
   @Override
   public CompletableFuture<Map<Long, Message>> fetchMessages(
       int shard, long queueId, List<Long> positions, int attempt) {
-    return CompletableFuture.completedFuture(Map.of());
+    return CompletableFuture.completedFuture(disk.fetch(positions));
   }
 
   @Override

@@ -216,7 +216,7 @@ final class PageReader {
       left -= position == needed ? 0 : add(batch, queue, position, maxSize);
     }
     if (!isRegular) { // no trim takes what the current plan expects, so a plan must not grow for
-                      // ever
+      // ever
       queue.bytesUntilPlan = (int) Math.max(0, queue.bytesUntilPlan - batch.bytes() / 2);
     }
     if (batch.count() > 0) {
