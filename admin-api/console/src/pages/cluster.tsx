@@ -3,7 +3,7 @@ import { type ClusterHealth, type Me, change, hasTag, useOnce, useRead } from '.
 import { Concerns, HealthLine, Notices, clusterConcerns } from './concerns'
 import { Definitions } from './definitions'
 import { bytes, count, duration, plural } from '../format'
-import { Dialog, Form, Problem, Scrolling, Section, Table } from '../ui'
+import { Badge, Button, Dialog, Form, Irreversible, Meter, Notice, PageHeader, Problem, Scrolling, Section, Table } from '../ui'
 import { link } from '../route'
 
 type Member = ClusterHealth['nodes'][number]
@@ -12,7 +12,7 @@ type Group = ClusterHealth['groups'][number]
 const CHANGES: Record<string, { title: string; text: string; submit: string }> = {
   draining: { title: 'Drain', submit: 'Drain', text: 'Other nodes take over what it leads. It keeps its replicas.' },
   active: { title: 'Resume', submit: 'Resume', text: 'It leads shards and serves clients again.' },
-  leaving: { title: 'Remove', submit: 'Remove', text: 'Its replicas move to other nodes. Then it leaves the cluster for good.' },
+  leaving: { title: 'Remove', submit: 'Remove', text: 'Its replicas move to other nodes. Until then, Resume cancels the removal.' },
 }
 
 /** Says what a change of a node moves, before it does. */
@@ -27,10 +27,11 @@ function NodeChange({ node, state, onClose }: { node: Member; state: string; onC
       {outcome && (
         <>
           {outcome.moves.length > 0 && <p>Replicas of {plural(outcome.moves.length, 'shard')} move.</p>}
-          <p class={outcome.nodes_to_lose === 0 ? 'warning' : ''}>Afterwards {outcome.nodes_to_lose === 0 ? 'no node' : plural(outcome.nodes_to_lose, 'node')} may fail.</p>
+          {outcome.nodes_to_lose === 0 ? <Notice severity="warning">Afterwards no node may fail.</Notice> : <p>Afterwards {plural(outcome.nodes_to_lose, 'node')} may fail.</p>}
           {state === 'draining' && (outcome.may_stop
             ? <p>As the cluster is now, the node can be stopped when it leads nothing.</p>
-            : <p class="warning">Do not stop this node now: queues would have no majority without it.</p>)}
+            : <Notice severity="critical">Do not stop this node now: queues would have no majority without it.</Notice>)}
+          {state === 'leaving' && <Irreversible reason="the number of a removed node is never used again" />}
           <Form action={async () => { await put(false); onClose() }} submit={submit} danger={state === 'leaving'} onCancel={onClose} />
         </>
       )}
@@ -62,11 +63,11 @@ function Replica({ group, node }: { group: Group; node: number }) {
   if (!replica) {
     return <span class="quiet">no replica</span>
   } else if (!replica.reachable) {
-    return <span class="health unavailable">unreachable</span>
+    return <Badge severity="critical">unreachable</Badge>
   } else if (replica.behind! > 1000) {
-    return <span class="health degraded">{count(replica.behind!)} entries behind</span>
+    return <Badge severity="degraded">{count(replica.behind!)} entries behind</Badge>
   }
-  return <span class="health ok">{group.leader === node ? <strong>leads</strong> : 'follows'}</span>
+  return group.leader === node ? <Badge severity="ok">leads</Badge> : <Badge>follows</Badge>
 }
 
 /** The queues on the disks of which the nodes warn. */
@@ -100,11 +101,11 @@ export function Cluster({ me }: { me: Me }) {
   const mayChange = hasTag(me, 'administrator')
   const isSingle = cluster.value?.nodes.length === 1
   const button = (node: Member, state: string) => (
-    <button type="button" onClick={() => setAsked({ node, state })}>{CHANGES[state].title} …<span class="hidden"> node {node.id}</span></button>
+    <Button onClick={() => setAsked({ node, state })}>{CHANGES[state].title} …<span class="hidden"> node {node.id}</span></Button>
   )
   return (
     <>
-      <header><h1>Cluster</h1></header>
+      <PageHeader title="Cluster" about="The nodes, and the replicas that each of them holds." />
       <Problem error={error ?? cluster.error ?? nodes.error} />
       <HealthLine cluster={cluster.value} />
       <Concerns items={clusterConcerns(cluster.value)} />
@@ -118,8 +119,8 @@ export function Cluster({ me }: { me: Me }) {
           empty="None."
           columns={[
             { name: 'Node', cell: (node) => node.name },
-            { name: 'State', cell: (node) => (node.reachable ? node.state : <strong class="warning">unreachable</strong>) },
-            { name: 'Memory', number: true, wide: true, cell: (node) => { const one = figures(node.name); return one?.mem_used === undefined ? '–' : `${bytes(one.mem_used)} of ${bytes(one.mem_limit!)}` } },
+            { name: 'State', cell: (node) => (node.reachable ? <Badge severity={node.state === 'active' ? 'ok' : 'info'}>{node.state}</Badge> : <Badge severity="critical">unreachable</Badge>) },
+            { name: 'Memory', number: true, wide: true, cell: (node) => { const one = figures(node.name); return one?.mem_used === undefined ? '–' : <>{bytes(one.mem_used)} of {bytes(one.mem_limit!)}<Meter value={one.mem_used} max={one.mem_limit!} /></> } },
             { name: 'Free disk', number: true, wide: true, cell: (node) => { const one = figures(node.name); return one?.disk_free === undefined ? '–' : bytes(one.disk_free) } },
             { name: 'Runs for', number: true, wide: true, cell: (node) => { const one = figures(node.name); return one?.uptime === undefined ? '–' : duration(one.uptime / 1000) } },
             { name: 'Version', wide: true, cell: (node) => node.version || '–' },
@@ -127,7 +128,7 @@ export function Cluster({ me }: { me: Me }) {
           ]}
         />
       </Section>
-      <Section title="Raft groups">
+      <Section title="Raft groups" about="The catalog has the definitions, and each shard has a part of the queues.">
         <Scrolling label="Which node holds what"><Table
           label="Raft groups"
           items={cluster.value?.groups}
@@ -139,7 +140,7 @@ export function Cluster({ me }: { me: Me }) {
               name: 'Leader',
               cell: (group) =>
                 mayChange && !isSingle ? <Leader group={group} onError={setError} />
-                : group.leader === undefined ? <strong class="warning">none</strong>
+                : group.leader === undefined ? <Badge severity="critical">none</Badge>
                 : `node ${group.leader}`,
             },
             ...(cluster.value?.nodes ?? []).map((node) => ({ name: `Node ${node.id}`, cell: (group: Group) => <Replica group={group} node={node.id} /> })),

@@ -1,6 +1,6 @@
 import { count, ifKnown, moment } from '../format'
 import { type Item, type Schema, useRead } from '../data/api'
-import { Figure, Problem, Section, Table } from '../ui'
+import { Figure, FigureRow, Notice, Problem, Section, Table } from '../ui'
 import { nameOf } from './queues'
 import { link } from '../route'
 
@@ -29,16 +29,16 @@ export function Migration() {
   const left = (name: string, key: keyof Side) => <Figure name={`${name} at RabbitMQ`} value={ifKnown(value.rabbitmq[key])} note={`${ifKnown(value.quorate[key])} here`} />
   return (
     <Section title="Migration">
-      <p class={'health ' + (value.problems.length > 0 ? 'degraded' : 'ok')}>
+      <Notice severity="info">
         From {value.source}, since {moment(value.started_at / 1000)}. {PHASES[value.phase] ?? value.phase}
-      </p>
-      {value.problems.length > 0 && <ul class="concerns">{value.problems.map((one) => <li key={one}>{one}</li>)}</ul>}
+      </Notice>
+      {value.problems.map((one) => <Notice key={one} severity="degraded">{one}</Notice>)}
       {value.quorate.connections !== undefined && (
-        <dl class="figures">
+        <FigureRow>
           {left('Connections', 'connections')}
           {left('Consumers', 'consumers')}
           {left('Messages', 'messages')}
-        </dl>
+        </FigureRow>
       )}
       {value.clients.length > 0 && <p class="quiet">Still at RabbitMQ: {value.clients.join(', ')}</p>}
       <Table<MovingQueue>
