@@ -49,7 +49,7 @@ function Screen({ names, me }: { names: string[]; me: Me }) {
     case 'cluster':
       return <Cluster me={me} />
     case 'access':
-      return <Access />
+      return <Access me={me} />
     default:
       return <><PageHeader title="Not found" /><Empty title="There is no such page." action={<Button href="#/overview">Go to the overview</Button>} /></>
   }

@@ -93,11 +93,10 @@ const HERE = {
   },
   'Create a user for an application': async (me) => {
     await open(me, 'Access')
-    await me.page.getByRole('table', { name: 'Virtual hosts' }).waitFor() // the window suggests the first one
     await me.click(button(me.page, 'New user'))
     await me.fill(field(me.page, 'Name'), 'tasks')
     await me.fill(field(me.page, 'Password'), 'a password')
-    await me.click(button(me.page, 'Save'))
+    await me.click(button(me.page, 'Create with all rights in /'))
     await button(me.page, 'all in / for tasks').waitFor()
   },
   'Close the two connections of an application': async (me) => {

@@ -1,6 +1,6 @@
 // All that pages use of the data layer. docs/contributing/console.md has its rules.
 export { refresh } from './cache'
-export { change, forEach } from './change'
+export { change, create, forEach } from './change'
 export { ApiError } from './client'
 export { download, save } from './files'
 export { useFreshness, usePulse } from './freshness'

@@ -1,5 +1,6 @@
 import { refresh } from './cache'
 import { type AnyParts, ApiError, send } from './client'
+import type { paths } from './schema'
 import type { Method, Parts, Reply, Route } from './types'
 
 /** A series of changes causes one refresh. The second one shows what follows the reply, such as the messages of a restore. */
@@ -23,6 +24,11 @@ export async function change<M extends Exclude<Method, 'get'>, R extends Route<M
     }
   }
 }
+
+type Creating = { [R in Route<'put'>]: paths[R]['put'] extends { parameters: { header?: infer Header } } ? ([Header] extends [undefined] ? never : R) : never }[Route<'put'>]
+
+/** As a PUT by change, but the node refuses a name that is taken. */
+export const create = <R extends Creating>(route: R, parts: Parts<R, 'put'>) => change('put', route, { ...parts, headers: { 'If-None-Match': '*' } })
 
 /** A browser has six connections to a node, and the page needs some for itself. */
 const AT_ONCE = 4

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { type Parts, change, useRead } from '../data/api'
+import { type Parts, create, useRead } from '../data/api'
 import { parseSettings } from '../format'
 import { link } from '../route'
 import { Choice, Dialog, Form, Lines, Row, Text } from '../ui'
@@ -12,7 +12,7 @@ const TYPES: Record<string, string> = {
 
 /** Declares a durable queue and shows it. The node refuses a name that is taken. */
 export async function declareQueue(vhost: string, name: string, body: Exclude<Parts<'/queues/{vhost}/{queue}', 'put'>['body'], string> = {}) {
-  await change('put', '/queues/{vhost}/{queue}', { path: { vhost, queue: name }, headers: { 'If-None-Match': '*' }, body: { durable: true, ...body } })
+  await create('/queues/{vhost}/{queue}', { path: { vhost, queue: name }, body: { durable: true, ...body } })
   location.hash = link('queues', vhost, name)
 }
 

@@ -1,7 +1,7 @@
 import { Pause, Play } from 'lucide-preact'
 import { useState } from 'preact/hooks'
 import { type Me, type Schema, change, hasTag, useRead } from '../data/api'
-import { Move } from './bridges'
+import { Move } from './move'
 import { QueueFlows } from './flows'
 import { bytes, count, duration, rate, settingText, ifKnown } from '../format'
 import { Messages } from './messages'

@@ -75,9 +75,11 @@ export const Row = ({ children }: { children: ComponentChildren }) => <div class
 const ignoreSecondClick = (event: MouseEvent) => event.detail > 1 && event.preventDefault()
 
 /** A form that says what went wrong, or what is done, and cannot be sent twice at a time. */
-export function Form({ action, submit, danger, children, onCancel }: {
+export function Form({ action, submit, other, danger, children, onCancel }: {
   action: () => Promise<string | void>
   submit: ComponentChildren
+  /** A second way to send the form, which Enter does not choose. */
+  other?: { submit: string; action: () => Promise<string | void> }
   danger?: boolean
   children?: ComponentChildren
   onCancel?: () => void
@@ -91,14 +93,14 @@ export function Form({ action, submit, danger, children, onCancel }: {
       cancel.current?.focus()
     }
   }, [])
-  const send = async (event: Event) => {
+  const send = async (event: SubmitEvent) => {
     event.preventDefault()
     if (state.isBusy) {
       return
     }
     setState({ isBusy: true })
     try {
-      setState({ done: (await action()) || '' })
+      setState({ done: (await (other && event.submitter?.dataset.other ? other.action() : action())) || '' })
     } catch (error) {
       setState({ error: error as Error })
     }
@@ -109,6 +111,7 @@ export function Form({ action, submit, danger, children, onCancel }: {
       <Problem error={state.error} />
       <div class="actions">
         <button type="submit" class={danger ? 'danger' : 'main'} aria-disabled={state.isBusy} onClick={ignoreSecondClick}>{submit}</button>
+        {other && <button type="submit" data-other="true" aria-disabled={state.isBusy} onClick={ignoreSecondClick}>{other.submit}</button>}
         {onCancel && <button ref={cancel} type="button" autofocus={isQuestion} onClick={() => onCancel()}>Cancel</button>}
         <output>{state.isBusy ? 'In progress …' : state.done}</output>
       </div>

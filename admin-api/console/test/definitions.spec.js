@@ -1,0 +1,61 @@
+import { readFileSync } from 'node:fs'
+import { api, button, expect, test } from './fixtures.js'
+
+const dialog = (page) => page.getByRole('dialog')
+const offers = (page) => dialog(page).getByRole('button', { name: /^Import/ })
+const queueNames = async (vhost) => (await api('GET', `queues/${encodeURIComponent(vhost)}?columns=name`)).map((one) => one.name)
+
+const choose = (page, definitions) =>
+  page.getByLabel('Import a file').setInputFiles({ name: 'mine.json', mimeType: 'application/json', buffer: Buffer.from(JSON.stringify(definitions)) })
+
+async function download(page) {
+  const [file] = await Promise.all([page.waitForEvent('download'), button(page, 'Export').click()])
+  return JSON.parse(readFileSync(await file.path(), 'utf8'))
+}
+
+test('an import shows its plan, and then says what it did', async ({ page, open, check }) => {
+  await api('PUT', 'queues/%2F/exported', {})
+  await open('cluster')
+  const definitions = await download(page)
+  expect(definitions.queues).toMatchObject([{ name: 'exported' }])
+  await choose(page, { ...definitions, queues: [{ name: 'imported', vhost: '/', durable: true, arguments: {} }] })
+  await button(page, 'Import 1 definition').waitFor()
+  await check('import')
+  expect(await queueNames('/')).toEqual(['exported'])
+
+  await button(page, 'Import 1 definition').click()
+  await expect(dialog(page).getByRole('status')).toHaveText('mine.json is imported. It has created 1 definition, and replaced 0.')
+  await check('import-done')
+  expect(await queueNames('/')).toEqual(['exported', 'imported'])
+  await button(page, 'Done').click()
+  await dialog(page).waitFor({ state: 'detached' })
+})
+
+test('the export of one virtual host is imported into another', async ({ page, open }) => {
+  await Promise.all(['shop', 'copy'].map((name) => api('PUT', `vhosts/${name}`, {})))
+  await api('PUT', 'queues/shop/orders', {})
+  await open('cluster')
+  await page.getByLabel('Export of').selectOption('shop')
+  await choose(page, await download(page))
+  await expect(dialog(page).getByRole('alert')).toContainText('the file is of a single virtual host')
+
+  await page.getByLabel('Import into').selectOption('copy')
+  await button(page, 'Import 1 definition').click()
+  await dialog(page).getByText('mine.json is imported.').waitFor()
+  expect(await queueNames('copy')).toEqual(['orders'])
+})
+
+test('an import is offered only if its plan says that it succeeds', async ({ page, open }) => {
+  const queues = ['a', 'b'].map((name) => ({ name: 'part.' + name, vhost: '/' }))
+  await open('cluster')
+  await choose(page, { queues, policies: [{ name: 'limit', vhost: '/', pattern: '^part', definition: { 'max-length': 'many' } }] })
+  await expect(dialog(page).getByRole('alert')).toContainText('This file cannot be imported.')
+  await expect(dialog(page)).toContainText('max-length')
+  await expect(offers(page)).toHaveCount(0)
+  await page.keyboard.press('Escape')
+
+  await choose(page, { queues, exchanges: [{ name: 'odd', vhost: '/', type: 'unheard-of' }] })
+  await button(page, 'Import 2 definitions').click()
+  await dialog(page).getByText('mine.json is imported in part.').waitFor()
+  expect(await queueNames('/')).toEqual(expect.arrayContaining(['part.a', 'part.b']))
+})
