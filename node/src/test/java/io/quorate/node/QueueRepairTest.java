@@ -476,6 +476,30 @@ class QueueRepairTest {
     await(() -> metrics().contains("quorate_queue_oldest_seconds" + labels));
   }
 
+  @Test
+  void deadLettersThatWaitAreShownEverywhereUntilTheyAreForwarded() throws Exception {
+    declare(
+        2,
+        "lagging",
+        Map.of(
+            "x-message-ttl", 0,
+            "x-dead-letter-exchange", "",
+            "x-dead-letter-routing-key", "lagging.dead",
+            "x-dead-letter-strategy", "at-least-once"));
+    publish("lagging", "one");
+    String notice = "queue 'lagging' in vhost '/' has fallen behind";
+    await(() -> api.get("quorate/v1/cluster").get("notices").toString().contains(notice));
+    assertThat(quorate.succeed("cluster status"))
+        .contains(notice, "no queue takes its dead letters");
+    assertThat(quorate.succeed("queue list --match lagging"))
+        .contains("PROBLEM", "dead_letters_wait");
+    await(() -> metrics().contains("quorate_problems{kind=\"queue_late\"} 1"));
+
+    declare(2, "lagging.dead", Map.of());
+    await(() -> !api.get("quorate/v1/cluster").get("notices").toString().contains(notice));
+    await(() -> channel.messageCount("lagging.dead") == 1);
+  }
+
   private static String metrics() throws Exception {
     StringBuilder all = new StringBuilder();
     for (int node = 1; node <= 3; node++) {

@@ -474,14 +474,14 @@ class QuorateTest {
     assertThat(cluster.quorate("queue", "list").out())
         .isEqualTo(
             """
-            VHOST  NAME         READY  UNACKED  CONSUMERS  BYTES  SHARD  LEADER
+            VHOST  NAME         READY  UNACKED  CONSUMERS  BYTES  SHARD  LEADER  PROBLEM
             /      mail             0        0          0      0      0       1
-            /      orders          11        1          0    852      1       2
+            /      orders          11        1          0    852      1       2  no_consumer
             shop   orders.paid      0        0          0      0      2       3
             """);
     assertThat(cluster.quorate("queue", "list", "--match", "orders*", "--vhost", "shop").out())
         .contains("orders.paid")
-        .doesNotContain("mail")
+        .doesNotContain("mail", "PROBLEM")
         .hasLineCount(2);
   }
 
@@ -491,7 +491,8 @@ class QuorateTest {
     Result result = cluster.quorateAt(1, "queue", "list", "--match", "orders");
     assertThat(result.code()).isEqualTo(4);
     assertThat(result.out().lines().skip(1))
-        .containsExactly("/      orders      -        -          -      -      1    none");
+        .containsExactly(
+            "/      orders      -        -          -      -      1    none  unavailable");
     assertThat(result.err())
         .isEqualTo(
             "quorate: queue 'orders' has no counts: shard 1 has no leader\n"
@@ -633,7 +634,8 @@ class QuorateTest {
                 + "\"dead_lettered\":0,\"delayed\":0,\"dead_letters\":0,\"received\":0,\"replaced\":0,"
                 + "\"oldest_ms\":null,\"time_in_queue\":[]},"
                 + "\"stats_error\":\"\",\"policy\":\"\",\"operator_policy\":\"\",\"problem\":"
-                + "\"No consumer reads the queue. 11 messages wait.\",\"problem_severity\":\"warning\",\"type\":\"classic\",\"stream\":null,"
+                + "\"No consumer reads the queue. 11 messages wait.\",\"problem_severity\":\"warning\","
+                + "\"problem_kinds\":[\"no_consumer\"],\"type\":\"classic\",\"stream\":null,"
                 + "\"paused\":false,\"moving_to_shard\":null,\"settings_without_effect\":[],\"settings\":[]}");
     assertThat(answer.getAsJsonArray("replicas").get(1).toString())
         .isEqualTo(

@@ -112,6 +112,8 @@ class TerminalTest {
     String narrow = run(new User(24, 72, ""), "queue", "list").out();
     assertThat(narrow.lines()).allMatch(line -> line.length() <= 72).hasSize(3);
     assertThat(narrow).containsPattern("orders\\.x+…x+\\.open +0 ").contains("orders.paid");
+    assertThat(wide).contains("LEADER", "no_consumer");
+    assertThat(narrow).contains("no_consumer").doesNotContain("LEADER");
   }
 
   @Test

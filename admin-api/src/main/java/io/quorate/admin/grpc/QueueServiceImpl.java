@@ -331,6 +331,8 @@ final class QueueServiceImpl implements Methods.Service {
             .setOperatorPolicy(policy(queue, true))
             .setStatsError(figures.problem())
             .setProblem(QueueProblem.describe(problems))
+            .addAllProblemKinds(
+                problems.stream().map(one -> one.kind().label()).distinct().toList())
             .setProblemSeverity(Objects.requireNonNullElse(QueueProblem.severityOf(problems), ""));
     if (queue.ref().replicated()) {
       QueuePlace place = broker.catalog().place(queue.ref().id()); // both of one moment

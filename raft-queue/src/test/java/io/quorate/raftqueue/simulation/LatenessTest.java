@@ -9,9 +9,11 @@ import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.message.ConsumerOptions;
 import io.quorate.raftqueue.api.message.DeliveryListener;
 import io.quorate.raftqueue.api.stats.Lateness;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** How late a leader finds the work of a queue when it is asked every second. */
@@ -77,6 +79,16 @@ class LatenessTest {
     return shard.look().lateness().getOrDefault(1L, Lateness.NONE);
   }
 
+  /** What a client learns. Nothing is committed meanwhile. */
+  private Lateness reported() {
+    CompletableFuture<QueueStats> stats =
+        shard.frontend(1).client.requests().stats(new QueueRef(1, SimRaft.SHARD));
+    shard.run();
+    shard.frontend(1).receive();
+    assertThat(stats).isDone();
+    return stats.join().waits().lateness();
+  }
+
   /** Messages fall due, and the leader cannot deliver them because it has lost its lease. */
   private void holdBack(int count, long delayMs) {
     shard.hasLease = false;
@@ -91,7 +103,9 @@ class LatenessTest {
     declare(Map.of());
     consume(10);
     holdBack(3, 100);
-    assertThat(after(20, () -> {})).isEqualTo(new Lateness(20_000, 0, 0, false));
+    assertThat(after(20, () -> {}))
+        .isEqualTo(new Lateness(20_000, 0, 0, false))
+        .isEqualTo(reported());
 
     shard.hasLease = true;
     publish(1, Enqueue.newBuilder());
@@ -145,7 +159,7 @@ class LatenessTest {
           shard.endTimeout(1);
           shard.run();
         };
-    assertThat(after(20, turn)).isEqualTo(new Lateness(0, 20_000, 0, false));
+    assertThat(after(20, turn)).isEqualTo(new Lateness(0, 20_000, 0, false)).isEqualTo(reported());
 
     shard.commit();
     assertThat(after(0, () -> {})).isEqualTo(Lateness.NONE);
@@ -163,7 +177,9 @@ class LatenessTest {
     declare(DEAD_LETTERS);
     shard.areLettersSlow = true;
     publish(6_000, Enqueue.newBuilder());
-    assertThat(after(20, () -> forward(250))).isEqualTo(new Lateness(0, 0, 20_000, false));
+    assertThat(after(20, () -> forward(250)))
+        .isEqualTo(new Lateness(0, 0, 20_000, false))
+        .isEqualTo(reported());
     assertThat(after(4, () -> forward(250))).isEqualTo(Lateness.NONE);
   }
 

@@ -109,7 +109,7 @@ public final class QueueCommand extends CommandGroup {
           int limit) {
     requireLimit(limit);
     Queues queues = read(root, vhost.name, match, filter, limit);
-    root.print(QueueText.table(queues.list())::print, () -> json(queues));
+    root.print(out -> QueueText.table(queues.list(), out).print(out), () -> json(queues));
     if (!root.isJson()) { // JSON has the reason in each queue
       spec.commandLine().getOut().flush(); // or the table would follow the notes
       QueueText.explainDashes(queues.list()).forEach(root::printNote);

@@ -28,16 +28,37 @@ final class QueueText {
 
   private QueueText() {}
 
-  static Table<Queue> table(List<Queue> queues) {
+  /**
+   * The column of problems is there only if a queue has one. On a narrow screen it takes the place
+   * of the shard and the leader, so that the names stay readable.
+   */
+  static Table<Queue> table(List<Queue> queues, PrintWriter out) {
+    Table<Queue> usual = withPlace(counts(queues));
+    if (queues.stream().allMatch(queue -> queue.getProblemKindsCount() == 0)) {
+      return usual;
+    }
+    Table<Queue> whole = withProblems(usual);
+    return whole.fits(out) ? whole : withProblems(counts(queues));
+  }
+
+  private static Table<Queue> counts(List<Queue> queues) {
     return new Table<>(queues)
         .left("VHOST", Queue::getVhost)
         .left("NAME", Queue::getName)
         .right("READY", stats(QueueStats::getReady))
         .right("UNACKED", stats(QueueStats::getUnacked))
         .right("CONSUMERS", stats(QueueStats::getConsumers))
-        .right("BYTES", stats(QueueStats::getBytes))
+        .right("BYTES", stats(QueueStats::getBytes));
+  }
+
+  private static Table<Queue> withPlace(Table<Queue> table) {
+    return table
         .right("SHARD", queue -> queue.hasShard() ? queue.getShard() : "local")
         .right("LEADER", queue -> queue.hasLeader() ? queue.getLeader() : "none");
+  }
+
+  private static Table<Queue> withProblems(Table<Queue> table) {
+    return table.left("PROBLEM", queue -> String.join(",", queue.getProblemKindsList()));
   }
 
   /** A column with a dash for each queue whose leader did not reply. */

@@ -47,11 +47,23 @@ public final class Table<T> {
     return rows.size();
   }
 
+  /** Whether it can be printed without cutting a text. */
+  public boolean fits(PrintWriter out) {
+    return lineWidth(fullWidths()) <= Screen.columnsOf(out);
+  }
+
+  private int[] fullWidths() {
+    return columns.stream()
+        .mapToInt(column -> column.cells().stream().mapToInt(Table::width).max().orElseThrow())
+        .toArray();
+  }
+
+  private static int lineWidth(int[] widths) {
+    return Arrays.stream(widths).sum() + 2 * (widths.length - 1);
+  }
+
   public void print(PrintWriter out) {
-    int[] widths = new int[columns.size()];
-    for (int i = 0; i < widths.length; i++) {
-      widths[i] = columns.get(i).cells().stream().mapToInt(Table::width).max().orElseThrow();
-    }
+    int[] widths = fullWidths();
     fit(widths, Screen.columnsOf(out));
     for (int line = 0; line <= rows.size(); line++) {
       out.println(line(line, widths));
@@ -60,7 +72,7 @@ public final class Table<T> {
 
   /** Narrows the widest columns with texts until a line fits. */
   private void fit(int[] widths, int screenWidth) {
-    int excess = Arrays.stream(widths).sum() + 2 * (widths.length - 1) - screenWidth;
+    int excess = lineWidth(widths) - screenWidth;
     for (; excess > 0; excess--) {
       int widest = -1;
       for (int i = 0; i < widths.length; i++) {
