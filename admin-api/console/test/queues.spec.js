@@ -59,7 +59,7 @@ test('a queue shows the value that applies, and marks the loser', async ({ page,
   await api('PUT', 'policies/%2F/ten', { pattern: '^limited', definition: { 'max-length': 10, overflow: 'drop-head' } })
   await api('PUT', 'operator-policies/%2F/cap', { pattern: '^limited', 'apply-to': 'queues', definition: { 'message-ttl': 600000 } })
   for (const type of ['classic', 'quorum']) {
-    await api('PUT', address(`limited.${type}`), { type, arguments: { 'x-max-length': 3, 'x-overflow': 'reject-publish', 'x-queue-leader-locatr': 'balanced' } })
+    await api('PUT', address(`limited.${type}`), { type, arguments: { 'x-max-length': 3, 'x-overflow': 'reject-publish', 'x-dead-letter-strategy': 'at-least-once' } })
   }
 
   await open(address('limited.classic'))
@@ -68,7 +68,7 @@ test('a queue shows the value that applies, and marks the loser', async ({ page,
   await expect(setting(page, 'overflow', 'reject-publish')).toHaveText(/argument.*applies/)
   await expect(setting(page, 'overflow', 'drop-head')).toContainText('overridden because the argument x-overflow comes first in a classic queue')
   await expect(setting(page, 'message-ttl', 600000)).toHaveText(/operator policy cap.*applies/)
-  await expect(setting(page, 'x-queue-leader-locatr', 'balanced')).toContainText('no effect because queues have no such argument')
+  await expect(setting(page, 'dead-letter-strategy', 'at-least-once')).toContainText('no effect because the queue has no dead-letter-exchange')
 
   await open(address('limited.quorum'))
   await expect(setting(page, 'overflow', 'drop-head')).toHaveText(/policy ten.*applies/)

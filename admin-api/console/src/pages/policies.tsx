@@ -22,7 +22,7 @@ function PolicyTable({ label, isOperator, hasVhosts, empty, onTask }: { label: s
     )
   }
   const columns: (Column<Policy> | false)[] = [
-    { name: 'Name', cell: (one) => <><bdi>{one.name}</bdi>{hasVhosts && <small class="narrow">{one.vhost}</small>}</> },
+    { name: 'Name', cell: (one) => <><bdi>{one.name}</bdi><small class="narrow">{one.pattern}{hasVhosts && ` in ${one.vhost}`}</small></> },
     hasVhosts && { name: 'Virtual host', wide: true, cell: (one) => one.vhost },
     { name: 'Pattern', wide: true, cell: (one) => <code>{one.pattern}</code> },
     { name: 'Applies to', wide: 'wider', cell: (one) => TARGETS[one['apply-to']] },
@@ -37,7 +37,7 @@ export function Policies({ me }: { me: Me }) {
   const vhosts = useVhosts()
   const [task, setTask] = useState<Task>()
   const close = () => setTask(undefined)
-  const about = 'A policy has settings for the queues or exchanges whose names match its pattern. Of several, the one with the highest priority applies.'
+  const about = 'Settings for all queues or exchanges whose names match a pattern.'
   if (!hasTag(me, 'policymaker')) {
     return (
       <>
@@ -56,7 +56,7 @@ export function Policies({ me }: { me: Me }) {
         label="Policies"
         isOperator={false}
         hasVhosts={vhosts.length > 1}
-        empty={<Empty icon={SlidersHorizontal} title="No policies yet">Begin with a length limit or a dead-letter exchange. Existing queues follow a new policy at once.</Empty>}
+        empty={<Empty icon={SlidersHorizontal} title="No policies yet">Begin with a length limit or a dead-letter exchange. Of several policies that match, the one with the highest priority applies.</Empty>}
         onTask={setTask}
       />
       <Section

@@ -58,7 +58,7 @@ export function PolicyEditor({ policy, isOperator, vhosts, onClose }: { policy?:
       <Form action={apply} submit="Save and remove the messages" danger onCancel={() => setPlan(undefined)} />
     </Dialog>
   ) : (
-    <Dialog title={title} onClose={onClose}>
+    <Dialog title={title} isLarge onClose={onClose}>
       <Form action={save} submit="Save" onCancel={onClose}>
         {!policy && (
           <Row>

@@ -15,7 +15,8 @@ export interface Candidate {
 
 const MAX_NAMES = 8
 
-const sentence = (clause: string) => (clause.startsWith('the ') || /^(operator )?policy /.test(clause) ? clause[0].toUpperCase() + clause.slice(1) : clause) + '.'
+/** A key at its beginning keeps its spelling. */
+const sentence = (clause: string) => (/^(the|operator|policy) /.test(clause) ? clause[0].toUpperCase() + clause.slice(1) : clause) + '.'
 
 function Names({ kind, names, all }: { kind: string; names: string[]; all: number }) {
   const shown = names.slice(0, MAX_NAMES)
@@ -46,12 +47,12 @@ export function Reach({ policy, isDraft }: { policy: Candidate; isDraft?: boolea
   const { vhost, name, isOperator, pattern, appliesTo, priority, keys } = policy
   const query = { name, operator: isOperator, pattern, 'apply-to': appliesTo, priority, keys: keys.join(',') }
   const { value, error } = useRead('/quorate/v1/policies/{vhost}/matches', { path: { vhost }, query }, { subject: 'reach' })
-  const notes = value && isDraft ? [...value.ties, ...value.passed_over] : []
   return (
     <div class="stack" role="group" aria-label="Where it applies" aria-live="polite">
       <Problem error={error} />
       {value && <Targets reach={value} title={isDraft ? 'It will apply to' : 'It applies to'} />}
-      {notes.length > 0 && <Notice severity="warning">{notes.map((note) => <div key={note}>{sentence(note)}</div>)}</Notice>}
+      {isDraft && value?.ties.map((tie) => <Notice key={tie} severity="warning">{sentence(tie)}</Notice>)}
+      {isDraft && value && value.passed_over.length > 0 && <div class="quiet">{value.passed_over.map((note) => <div key={note}>{sentence(note)}</div>)}</div>}
     </div>
   )
 }
