@@ -59,7 +59,7 @@ function ProblemOf({ queue: { problem, problem_severity, state } }: { queue: Que
     return state === 'running' ? null : <Badge severity="warning">{state === 'down' ? 'no leader' : state}</Badge>
   }
   const severity = toneOf(problem_severity)
-  return <span class="marked" data-severity={severity} title={problem}><SeverityIcon severity={severity} /><span class="hidden">{severity}: </span>{problem}</span>
+  return <span class="marked" data-severity={severity} title={problem}><SeverityIcon severity={severity} /><span><span class="hidden">{severity}: </span>{problem}</span></span>
 }
 
 function Trend({ queue }: { queue: Queue }) {
@@ -107,7 +107,7 @@ export function Queues() {
         <Button kind="main" icon={Plus} onClick={() => setDialog('new')}>New queue</Button>
       </PageHeader>
       <form class="bar" role="search" onSubmit={(event) => { event.preventDefault(); openQueue(filter.text, filter.vhost) }}>
-        <input type="search" aria-label="Filter" aria-describedby="filter-help" placeholder="Part of a name, or a condition" value={filter.text} onInput={(e) => setParameter('filter', e.currentTarget.value)} />
+        <input type="search" aria-label="Filter" aria-describedby="filter-help" placeholder="Name or condition" value={filter.text} onInput={(e) => setParameter('filter', e.currentTarget.value)} />
         {vhosts.length > 1 && (
           <select aria-label="Virtual host" value={filter.vhost} onChange={(e) => setParameter('vhost', e.currentTarget.value)}>
             <option value="">All virtual hosts</option>
