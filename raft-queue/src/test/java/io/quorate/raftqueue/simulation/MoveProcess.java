@@ -22,6 +22,7 @@ import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.cluster.broker.BrokerParts;
 import io.quorate.raftqueue.cluster.peer.ClusterClock;
 import io.quorate.raftqueue.queue.DeadLetter;
+import io.quorate.raftqueue.queue.leader.context.LeaderContext.Bounds;
 import io.quorate.raftqueue.queue.leader.context.MoveContext;
 import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
 import io.quorate.raftqueue.queue.storage.MemoryPages;
@@ -84,6 +85,7 @@ final class MoveProcess implements ReplicaServices, QueueDefinitions, MoveContex
       clients.put(
           group.shard, new ShardClient(group.shard, session, ids, n -> inFlightBytes += n, moved));
     }
+    clients.values().forEach(client -> client.limitSlices(sim.sliceSteps));
     ClusterClock clock = new ClusterClock(this::clusterTimeMs, () -> time.now() * 1_000);
     this.committer =
         BrokerParts.committer(session, clock, catalog, clients, moved, task -> later(20_000, task));
@@ -315,6 +317,18 @@ final class MoveProcess implements ReplicaServices, QueueDefinitions, MoveContex
   }
 
   // ---- ReplicaServices
+
+  @Override
+  public Bounds bounds() {
+    Bounds usual = Bounds.DEFAULT;
+    return new Bounds(
+        usual.operationBytes(),
+        usual.letterSpan(),
+        usual.burstSteps(),
+        sim.sliceSteps,
+        usual.idleMs(),
+        usual.unacked());
+  }
 
   @Override
   public QueueDefinitions definitions() {

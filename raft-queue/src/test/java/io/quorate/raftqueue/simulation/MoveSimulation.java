@@ -6,6 +6,7 @@ import io.quorate.raftqueue.api.catalog.QueueMove;
 import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.catalog.LocalCatalog;
+import io.quorate.raftqueue.queue.leader.context.LeaderContext.Bounds;
 import io.quorate.raftqueue.queue.storage.PagingSettings;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.shard.PageBudget;
@@ -58,6 +59,7 @@ final class MoveSimulation {
   final int partBytes;
   long bytesPerSecond;
   final int level;
+  final int sliceSteps;
 
   /** Its sources give up moves so early that this races with their seals. */
   boolean isImpatient;
@@ -98,6 +100,7 @@ final class MoveSimulation {
 
   MoveSimulation(long seed, MoveMutation mutation, Path directory) {
     this.time = new SimTime(seed, 0);
+    this.sliceSteps = seed >= Features.FIRST_WITH_SLICES ? 1 : Bounds.DEFAULT.sliceSteps();
     this.mutation = mutation;
     this.directory = directory;
     this.level = seed % 4 <= 1 ? Release.LEVEL_4 : Release.THIS.maxLevel();

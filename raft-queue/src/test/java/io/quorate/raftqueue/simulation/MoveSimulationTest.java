@@ -92,6 +92,14 @@ class MoveSimulationTest {
     assertThat(restarts).isGreaterThan(SEEDS / 3);
   }
 
+  @Tag("shards")
+  @Test
+  void queuesSurviveTheirMovesWhileReleasesWaitForTheirSlices() throws IOException {
+    for (int number = 0; number < 12; number++) {
+      simulation(Features.FIRST_WITH_SLICES + number, MoveMutation.NONE).run();
+    }
+  }
+
   /** These seeds aim at it, and a slow link spoils only some of them. */
   @Tag("shards")
   @Test

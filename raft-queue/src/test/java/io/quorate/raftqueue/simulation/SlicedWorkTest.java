@@ -62,7 +62,8 @@ class SlicedWorkTest {
   private int finishBesideNeighbour(int node, int maxStepsInRound) {
     List<Operation> log = crowd.shard.committed();
     int all = 0;
-    for (int quietRounds = 0; quietRounds < 5; ) {
+    for (int quietRounds = 0, published = 0; quietRounds < 5; published++) {
+      assertThat(published).as("messages of the neighbour until the end").isLessThan(1_000);
       List<Outcome> confirms = new ArrayList<>();
       crowd.client(node).publish(CrowdedShard.message(NEIGHBOUR), 1, confirms::add);
       for (int round = 0; confirms.isEmpty(); round++) {
@@ -216,19 +217,21 @@ class SlicedWorkTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1, x-message-ttl", "4, x-message-ttl", "1, x-max-length", "4, x-max-length"})
+  @CsvSource({"1, x-message-ttl", "20, x-message-ttl", "1, x-max-length", "20, x-max-length"})
   void aPolicyDropsBacklogs(int queues, String limit) {
     crowd.shard.declareWith(Map.of("x-message-ttl", 50_000));
     for (long id = 1; id <= queues; id++) {
-      crowd.publish(id, MESSAGES / queues, identity());
+      crowd.publish(id, 20 * SLICE, identity());
     }
     crowd.settle();
     crowd.shard.setTime(40_000);
 
-    crowd.shard.useSettings(Simulation.declared(Map.of(limit, 1_000)));
+    crowd.shard.useSettings(Simulation.declared(Map.of(limit, 200)));
 
-    int kept = limit.equals("x-max-length") ? 1_000 * queues : 0;
-    assertThat(finishBesideNeighbour(1, MAX_STEPS_IN_ROUND)).isEqualTo(MESSAGES - kept);
+    int kept = limit.equals("x-max-length") ? 200 * queues : 0;
+    // Each queue may drop a few messages beside the slices.
+    assertThat(finishBesideNeighbour(1, 3 * SLICE + 32 * queues))
+        .isEqualTo(20 * SLICE * queues - kept);
   }
 
   private long count(Operation.KindCase kind) {
