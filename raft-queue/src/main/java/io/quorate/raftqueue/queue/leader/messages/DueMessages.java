@@ -120,16 +120,20 @@ public final class DueMessages {
       long chunk = overdue.first();
       overdue.remove(chunk);
       current.remove(chunk);
+      long[] nextMs = {Long.MAX_VALUE}; // scattered times visit a chunk once for each message
       messages.forEachValue(
           chunk,
           column,
           (position, atMs) -> {
             if (atMs > nowMs) {
-              add(messages, chunk, atMs);
+              nextMs[0] = Math.min(nextMs[0], atMs);
             } else if (ready.test(position)) {
               taken.add(position);
             }
           });
+      if (nextMs[0] != Long.MAX_VALUE) {
+        add(messages, chunk, nextMs[0]);
+      }
     }
     if (overdue.isEmpty()) {
       overdueSinceMs = Long.MAX_VALUE;
