@@ -22,7 +22,7 @@ test('a new cluster says what to do first, and shows its nodes', async ({ page, 
   await open('overview')
 
   const steps = page.getByRole('region', { name: 'Get started' })
-  await expect(steps).toContainText(`amqp://127.0.0.1:${new URL((await cluster.node(2)).amqp).port}`)
+  await expect(steps).toContainText(`amqp://${new URL((await cluster.node(2)).amqp).host}`)
   await expect(page.getByRole('status').filter({ hasText: 'All 3 nodes work.' })).toBeVisible()
   await expect(attention(page)).toContainText('Nothing needs attention.')
   await expect(nodes(page).getByRole('listitem')).toHaveText([1, 2, 3].map((node) => new RegExp(`^Node ${node} .*active.*leads \\d+ of \\d+ shards.* free on disk$`)))
@@ -48,8 +48,8 @@ test('a queue that grows comes before twelve longer ones that rest', async ({ pa
 
     const groups = attention(page).getByRole('listitem')
     await expect(groups).toHaveText([
-      /^Warning.* 1 queue, .* grows [\d.]+\/s<b>stuck The queue grows/,
-      /^WarningNo consumer 12 queues, 4,066 messages idle\.12 idle\.11 idle\.10 idle\.9 idle\.8 7 more$/,
+      /^Warning.* 1 queue with .* grows [\d.]+\/s<b>stuck The queue grows/,
+      /^WarningNo consumer 12 queues with 4,066 messages idle\.12 idle\.11 idle\.10 idle\.9 idle\.8 7 more$/,
     ])
     await expect(tile(page, 'Ready')).toContainText(/grows [\d.]+\/s/)
     await expect(tile(page, 'Published').locator('polyline')).toBeAttached()

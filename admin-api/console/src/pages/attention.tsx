@@ -1,5 +1,5 @@
 import { CircleCheck, TrendingUp } from 'lucide-preact'
-import { type ClusterHealth, type Item, useFreshness, useRead } from '../data/api'
+import { type ClusterHealth, type Item, type Shown, useFreshness, useRead } from '../data/api'
 import { count, plural, rate } from '../format'
 import { link } from '../route'
 import { Empty, Loading, Problem, Section } from '../ui'
@@ -27,7 +27,7 @@ function QueueConcern({ group }: { group: Group }) {
   return (
     <ConcernRow severity={group.severity}>
       <p class="concern-title">
-        <strong>{group.title}</strong> <span class="quiet">{sums.join(', ')}</span>{' '}
+        <strong>{group.title}</strong> <span class="quiet">{sums.join(' with ')}</span>{' '}
         {group.growth_per_second > 0 && <span class="growth"><TrendingUp aria-hidden="true" /> grows {rate(group.growth_per_second)}</span>}
       </p>
       <div class={isTold ? undefined : 'names'}>
@@ -42,21 +42,25 @@ function QueueConcern({ group }: { group: Group }) {
   )
 }
 
-/** The nodes rank the problems of the cluster, and those of queues. This joins the two lists by severity. */
-export function Attention({ cluster, isClusterKnown }: { cluster?: ClusterHealth; isClusterKnown: boolean }) {
+/**
+ * The nodes rank the problems of the cluster, and those of queues. This joins the two lists by severity.
+ *
+ * @param cluster missing if the user may not see it
+ */
+export function Attention({ cluster }: { cluster?: Shown<ClusterHealth> }) {
   const { value, error } = useRead('/quorate/v1/queue-problems', { query: { busiest: true } }, { everyMs: 10_000 })
   const { outage } = useFreshness()
   const groups = value?.groups ?? []
   const rows = [
-    ...byKind(clusterConcerns(cluster)).map((alike) => ({ severity: alike[0].severity, row: <ClusterConcern key={alike[0].kind} alike={alike} /> })),
+    ...byKind(clusterConcerns(cluster?.value)).map((alike) => ({ severity: alike[0].severity, row: <ClusterConcern key={alike[0].kind} alike={alike} /> })),
     ...groups.map((group) => ({ severity: group.severity, row: <QueueConcern key={`queues ${group.kind} ${group.worsening}`} group={group} /> })),
   ].sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
   return (
     <Section title="Needs attention" actions={groups.length > 0 && <a href={listOf('yes')}>All queues with a problem</a>}>
       <Problem error={error} />
       {rows.length > 0 ? <ul class="concerns">{rows.map((one) => one.row)}</ul>
-      : outage || error || !isClusterKnown && value ? <p class="empty">Unknown.</p>
-      : value ? <Empty icon={CircleCheck} title="Nothing needs attention.">A queue that grows or has no consumer appears here, and so does a node that fails.</Empty>
+      : outage || error || cluster?.error ? <p class="empty">Unknown.</p>
+      : value && (!cluster || cluster.value) ? <Empty icon={CircleCheck} title="Nothing needs attention.">A queue that grows or has no consumer appears here, and so does a node that fails.</Empty>
       : <Loading />}
     </Section>
   )

@@ -25,7 +25,7 @@ function Throughput({ name, figure }: { name: string; figure?: Rate }) {
   const history = valuesOf(rateRows([figure]))
   const mean = history.reduce((sum, one) => sum + one, 0) / history.length
   const excess = (figure?.rate ?? 0) - mean
-  const note = history.length > 0 && <Change direction={Math.abs(excess) > STEADY * mean ? excess : 0}>{`mean ${rate(mean)}`}</Change>
+  const note = history.length > 0 && <Change direction={Math.abs(excess) > STEADY * Math.max(mean, 1) ? excess : 0}>{`mean ${rate(mean)}`}</Change>
   return <Figure name={name} value={ifKnown(figure?.rate, rate)} note={note} history={history} />
 }
 
@@ -58,7 +58,7 @@ function FirstSteps({ totals, me }: { totals: Totals; me: Me }) {
       <ol class="steps">
         <li>
           <strong>Make a queue</strong>
-          <p>It is replicated to the other nodes. Its page lets you publish a first message, and read it.</p>
+          <p>Its page lets you publish a first message, and read it.</p>
           <Button kind="main" href="#/queues">Go to the queues</Button>
         </li>
         <li>
@@ -68,7 +68,7 @@ function FirstSteps({ totals, me }: { totals: Totals; me: Me }) {
         </li>
         {hasTag(me, 'administrator') && (
           <li>
-            <strong>Come from RabbitMQ</strong>
+            <strong>Or come from RabbitMQ</strong>
             <p>Import its exported definitions, with queues, exchanges, users and policies.</p>
             <Button href="#/cluster">Import definitions</Button>
           </li>
@@ -88,14 +88,14 @@ export function Overview({ me }: { me: Me }) {
   const queued = totals?.queue_totals
   return (
     <>
-      <PageHeader title="Overview" about={totals && `Cluster ${totals.cluster_name}, seen from ${totals.node} with Quorate ${totals.quorate_version}`}><FindQueue /></PageHeader>
+      <PageHeader title="Overview" about={totals && <><strong>{totals.cluster_name}</strong> · {totals.node} · Quorate {totals.quorate_version}</>}><FindQueue /></PageHeader>
       <HealthLine cluster={cluster.value} />
       <Notices cluster={cluster.value} />
       <Problem error={error ?? cluster.error} />
       {totals?.object_totals.queues === 0 && <FirstSteps totals={totals} me={me} />}
       {totals && <Tiles totals={totals} seesAll={seesAll} />}
       <div class="overview">
-        <Attention cluster={cluster.value} isClusterKnown={!seesAll || cluster.value !== undefined} />
+        <Attention cluster={seesAll ? cluster : undefined} />
         {cluster.value && <Nodes cluster={cluster.value} />}
       </div>
       {seesAll && (

@@ -1,4 +1,7 @@
-/** What the nodes have recorded: the audit log of the cluster, and the archive for a bug report. */
+/**
+ * What helps to find a fault: the audit log of the cluster, the archive for a bug report, the
+ * checklist for production, and the ranked problems of queues.
+ */
 @NullMarked
 package io.quorate.admin.service.diagnosis;
 
