@@ -23,7 +23,7 @@ async function api(method, path, body) {
 }
 
 async function define() {
-  const keys = { billing: 'order.*', emails: 'order.#', shipping: 'order.paid', invoices: 'order.paid', events: '#' }
+  const keys = { billing: 'order.*', emails: 'order.#', shipping: 'order.paid', invoices: 'order.paid', events: 'order.refunded' }
   const types = { events: 'stream' }
   await api('PUT', 'vhosts/shop', {})
   await api('PUT', 'users/shop', { password: 'only for the picture', tags: '' })
@@ -32,7 +32,7 @@ async function define() {
   }
   await api('POST', 'definitions/shop', {
     exchanges: [{ name: 'orders', type: 'topic', durable: true }],
-    queues: [...Object.keys(keys), 'billing.failed', 'export.2024', 'export.2025', 'export.2026', 'drafts', 'legacy'].map((name) => ({ name, durable: true, arguments: { 'x-queue-type': types[name] ?? 'quorum' } })),
+    queues: [...Object.keys(keys), 'billing.failed', 'export.2024', 'export.2025', 'export.2026', 'drafts', 'legacy', 'reminders'].map((name) => ({ name, durable: true, arguments: { 'x-queue-type': types[name] ?? 'quorum' } })),
     bindings: Object.entries(keys).map(([destination, key]) => ({ source: 'orders', destination, destination_type: 'queue', routing_key: key })),
     policies: [{ name: 'park-failures', pattern: '^billing$', 'apply-to': 'queues', definition: { 'dead-letter-exchange': '', 'dead-letter-routing-key': 'billing.failed', 'delivery-limit': 5 } }],
   })
@@ -50,16 +50,17 @@ async function work(name, node, queue, prefetch, jobMs) {
   await channel.consume(queue, (message) => setTimeout(() => channel.ack(message), jobMs))
 }
 
-/** Orders come in waves. One consumer is too slow for them, and nobody reads the exports. */
+/** Orders come in waves. One consumer is too slow for them, one queue is paused, and nobody reads the exports. */
 async function trade() {
   const checkout = await connect('checkout', 1)
   let orders = 0
   const order = () => Buffer.from(JSON.stringify({ order: ++orders, customer: 1000 + (orders % 97), total: 9.5 + (orders % 40), currency: 'EUR' }))
-  for (const [queue, messages] of Object.entries({ 'export.2024': 410, 'export.2025': 260, 'export.2026': 85, drafts: 30, invoices: 1000 })) {
+  for (const [queue, messages] of Object.entries({ 'export.2024': 64, 'export.2025': 41, 'export.2026': 18, drafts: 12, events: 20, reminders: 37 })) {
     Array.from({ length: messages }, order).forEach((body) => checkout.sendToQueue(queue, body, { contentType: 'application/json', messageId: `old-${queue}` }))
   }
   await checkout.waitForConfirms()
   await api('DELETE', 'queues/shop/drafts/contents')
+  await api('PUT', 'queues/shop/reminders/pause')
   await Promise.all([work('billing', 2, 'billing', 50, 120), work('mailer', 3, 'emails', 50, 200), work('warehouse', 2, 'shipping', 20, 150), work('invoicer', 3, 'invoices', 4, 200)])
   orders = 0
   setInterval(() => {
