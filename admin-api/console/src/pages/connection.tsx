@@ -1,9 +1,10 @@
-import { Fragment } from 'preact'
+import { Unplug } from 'lucide-preact'
+import { useState } from 'preact/hooks'
 import { type Schema, useRead } from '../data/api'
-import { type Connection as Details, client } from './connections'
+import { type Connection as Details, Closing, State, client } from './connections'
 import { ConnectionFlows } from './flows'
 import { bytes, count, moment, rate, settingText } from '../format'
-import { Problem, Section, Table } from '../ui'
+import { Button, Card, Empty, Facts, PageHeader, Problem, Section, Table } from '../ui'
 import { link, query } from '../route'
 
 type Channel = Schema<'Channel'>
@@ -17,7 +18,6 @@ function facts(one: Details): [string, string][] {
     ['Virtual host', one.vhost],
     ['Protocol', one.protocol],
     ['TLS', one.ssl ? 'yes' : 'no'],
-    ['State', one.state],
     ['Since', moment(one.connected_at / 1000)],
     ['Heartbeat', one.timeout === 0 ? 'none' : `${one.timeout} s`],
     ['Traffic', `${bytes(one.recv_oct_details.rate)}/s from the client, ${bytes(one.send_oct_details.rate)}/s to it`],
@@ -28,22 +28,31 @@ function facts(one: Details): [string, string][] {
 export function Connection({ name }: { name: string }) {
   const connection = useRead('/connections/{connection}', { path: { connection: name } })
   const channels = useRead('/connections/{connection}/channels', { path: { connection: name } })
-  const trail = <p class="trail"><a href={link('connections') + query({ filter: name })}>Connections</a></p>
+  const [isClosing, setClosing] = useState(false)
+  const trail = <a href={link('connections') + query({ filter: name })}>Connections</a>
+  const details = connection.value
   if (connection.error?.status === 404) {
-    return <>{trail}<header><h1>{name}</h1></header><p class="empty">The connection is closed, or its node does not answer.</p></>
+    return (
+      <>
+        <PageHeader title={name} trail={trail} />
+        <Empty icon={Unplug} title="The connection is closed, or its node does not answer." action={<Button href={link('connections')}>Show the open connections</Button>} />
+      </>
+    )
   }
   return (
     <>
-      {trail}
-      <header><h1>{connection.value ? client(connection.value) : name}</h1></header>
-      <Problem error={connection.error} />
-      {connection.value && <dl class="properties">{facts(connection.value).map(([term, text]) => <Fragment key={term}><dt>{term}</dt><dd>{text}</dd></Fragment>)}</dl>}
+      <PageHeader title={details ? client(details) : name} trail={trail} badges={details && <State connection={details} />}>
+        {details && <Button icon={Unplug} onClick={() => setClosing(true)}>Close …</Button>}
+      </PageHeader>
+      <Problem error={connection.error ?? channels.error} />
+      {details && <Card><Facts facts={facts(details)} /></Card>}
+      {details && isClosing && <Closing connections={[details]} onClose={() => setClosing(false)} />}
       <Section title="Channels">
         <Table<Channel>
           label="Channels"
           items={channels.value}
           keyOf={(one) => String(one.number)}
-          empty="None."
+          empty="It has no open channel."
           columns={[
             { name: 'Channel', cell: (one) => one.number },
             { name: 'Mode', wide: true, cell: (one) => (one.confirm ? 'confirms' : one.transactional ? 'transactions' : '–') },

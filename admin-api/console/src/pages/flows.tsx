@@ -18,17 +18,17 @@ function Who({ client }: { client?: Client }) {
 
 const CLIENT: Column<Flow> = { name: 'Client', cell: (one) => <Who client={one.client} /> }
 const EXCHANGE: Column<Flow> = { name: 'Exchange', cell: (one) => <span class="told">{one.exchange || 'default exchange'}</span> }
-const QUEUE: Column<Flow> = { name: 'Queue', cell: (one) => one.queue }
+const QUEUE: Column<Flow> = { name: 'Queue', cell: (one) => <span class="told">{one.queue}</span> }
 const CHANNEL: Column<Flow> = { name: 'Channel', number: true, cell: (one) => one.client?.channel }
 
-function Flows({ title, flows, columns }: { title: string; flows?: Flow[]; columns: Column<Flow>[] }) {
+function Flows({ title, empty, flows, columns }: { title: string; empty: string; flows?: Flow[]; columns: Column<Flow>[] }) {
   return (
     <Section title={title}>
       <Table<Flow>
         label={title}
         items={flows}
         keyOf={(one) => JSON.stringify([one.client, one.exchange, one.queue])}
-        empty="None."
+        empty={empty}
         columns={[...columns, { name: 'Messages', number: true, wide: true, cell: (one) => count(one.messages) }, { name: 'Rate', number: true, cell: (one) => rate(one.per_second) }]}
       />
     </Section>
@@ -50,8 +50,8 @@ export function QueueFlows({ vhost, name }: { vhost: string; name: string }) {
   return (
     <>
       {problems}
-      <Flows title="Filled by" flows={uses?.flows.filter(isRouted)} columns={[CLIENT, EXCHANGE]} />
-      <Flows title="Consumed by" flows={uses?.flows.filter(isDelivered)} columns={[CLIENT]} />
+      <Flows title="Filled by" empty="No client has published to it lately." flows={uses?.flows.filter(isRouted)} columns={[CLIENT, EXCHANGE]} />
+      <Flows title="Consumed by" empty="No client has got a message from it lately." flows={uses?.flows.filter(isDelivered)} columns={[CLIENT]} />
       <p><a href={findLink('queue', name, vhost)}>What has become of its latest messages?</a></p>
     </>
   )
@@ -62,13 +62,13 @@ export function ExchangeFlows({ vhost, name }: { vhost: string; name: string }) 
   return (
     <>
       {problems}
-      <Flows title="Publishers" flows={uses?.flows.filter(isPublished)} columns={[CLIENT]} />
+      <Flows title="Publishers" empty="No client has published to it lately." flows={uses?.flows.filter(isPublished)} columns={[CLIENT]} />
       <Section title="Latest unroutable keys">
         <Table<Unroutable>
           label="Latest unroutable keys"
           items={uses?.unroutable}
           keyOf={(one) => JSON.stringify([one.routing_key, one.client])}
-          empty="None."
+          empty="No message has lacked a queue lately."
           columns={[
             { name: 'Key', cell: (one) => <code>{one.routing_key}</code> },
             { name: 'Last from', cell: (one) => <Who client={one.client} /> },
@@ -86,9 +86,9 @@ export function ConnectionFlows({ name }: { name: string }) {
   return (
     <>
       {problems}
-      <Flows title="Publishes to" flows={uses?.flows.filter(isPublished)} columns={[EXCHANGE, CHANNEL]} />
-      <Flows title="Fills" flows={uses?.flows.filter(isRouted)} columns={[QUEUE, CHANNEL]} />
-      <Flows title="Consumes from" flows={uses?.flows.filter(isDelivered)} columns={[QUEUE, CHANNEL]} />
+      <Flows title="Publishes to" empty="It has published nothing." flows={uses?.flows.filter(isPublished)} columns={[EXCHANGE, CHANNEL]} />
+      <Flows title="Fills" empty="None of its messages has reached a queue." flows={uses?.flows.filter(isRouted)} columns={[QUEUE, CHANNEL]} />
+      <Flows title="Consumes from" empty="It has got no message." flows={uses?.flows.filter(isDelivered)} columns={[QUEUE, CHANNEL]} />
     </>
   )
 }

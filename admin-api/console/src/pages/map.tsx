@@ -1,14 +1,18 @@
+import { Workflow } from 'lucide-preact'
 import { useState } from 'preact/hooks'
 import { type Item, type Schema, useRead, useVhosts } from '../data/api'
 import { type Arrow, type Box, Drawing } from './drawing'
 import { count, plural, rate } from '../format'
-import { Choice, Problem, Scrolling, Text } from '../ui'
+import { Button, Card, Choice, Empty, Loading, PageHeader, Problem, Scrolling, Section, Table, Text } from '../ui'
 import { exchangeLink, link, mapLink, query, useRoute } from '../route'
 
 type Place = Item<'FlowMap', 'places'>
 type Route = Item<'FlowMap', 'routes'>
 
 const ROUTE_NAMES: Record<string, string> = { dead_letter: 'dead letters', alternate: 'unroutable' }
+
+/** An arrow has room for so many keys. The table has the others. */
+const KEYS_ON_ARROW = 8
 
 function titleOf({ kind, name }: Place) {
   return name || (kind === 'exchange' ? 'default exchange' : `other ${kind}s`)
@@ -43,11 +47,16 @@ function pageOf(vhost: string, { kind, name, connection }: Place) {
   }
 }
 
+/** The first keys of a route, and how many it has beyond those. */
+function keysOf({ keys, key_count: all }: Route, most = keys.length) {
+  return [...keys.slice(0, most), ...all > most ? [`and ${count(all - most)} more`] : []]
+}
+
 const arrowOf = (route: Route): Arrow => ({
   from: route.from,
   to: route.to,
   look: route.kind + (route.per_second ? ' busy' : ''),
-  name: [ROUTE_NAMES[route.kind], ...route.keys].filter(Boolean).join(', '),
+  caption: [ROUTE_NAMES[route.kind], ...keysOf(route, KEYS_ON_ARROW)].filter(Boolean),
   figure: route.per_second === undefined ? '' : rate(route.per_second),
 })
 
@@ -72,6 +81,31 @@ function boxOf(vhost: string, map: Schema<'FlowMap'>, place: Place, centre: stri
   }
 }
 
+/** The arrows of the map, with their whole names and keys. */
+function Routes({ map }: { map: Schema<'FlowMap'> }) {
+  const nameOf = (id: string) => {
+    const place = map.places.find((one) => one.id === id)!
+    return <span class="told">{place.name && <span class="quiet">{place.kind} </span>}{titleOf(place)}</span>
+  }
+  const keyOf = (route: Route) => link(route.from, route.to, route.kind)
+  return (
+    <Section title="Routes" about="Each arrow of the map, with its rate in the last five seconds.">
+      <Table<Route>
+        label="Routes"
+        items={[...map.routes].sort((a, b) => keyOf(a).localeCompare(keyOf(b)))}
+        keyOf={keyOf}
+        empty="Nothing is bound yet, and no client has published or consumed."
+        columns={[
+          { name: 'From', cell: (route) => nameOf(route.from) },
+          { name: 'To', cell: (route) => nameOf(route.to) },
+          { name: 'For', cell: (route) => <span class="told">{[ROUTE_NAMES[route.kind], ...keysOf(route)].filter(Boolean).join(', ')}</span> },
+          { name: 'Rate', number: true, cell: (route) => (route.per_second === undefined ? 'unknown' : rate(route.per_second)) },
+        ]}
+      />
+    </Section>
+  )
+}
+
 /** How messages flow through a virtual host, or around one of its queues or exchanges. */
 export function FlowMap() {
   const { parameters } = useRoute()
@@ -89,10 +123,9 @@ export function FlowMap() {
   }
   return (
     <>
-      <header>
-        <h1>Map{kind && <> around {name || 'the default exchange'}</>}</h1>
-        {kind && <a href={link('map') + query({ vhost })}>Whole virtual host</a>}
-      </header>
+      <PageHeader title={kind ? `Map around ${name || 'the default exchange'}` : 'Map'} about="How messages flow from publishers to consumers, and how fast.">
+        {kind && <Button href={link('map') + query({ vhost })}>Whole virtual host</Button>}
+      </PageHeader>
       <div class="inline">
         <form onSubmit={go}>
           {vhosts.length > 1 && <Choice label="Virtual host" value={vhost} onValue={(value) => (location.hash = link('map') + query({ vhost: value }))} options={vhosts} />}
@@ -102,11 +135,21 @@ export function FlowMap() {
       </div>
       <Problem error={error} />
       {map && !kind && map.hidden_places > 0 && <p class="quiet">The busiest parts are shown. {count(map.hidden_places)} further exchanges, queues and bridges are left out.</p>}
-      {map?.places.length === 0 && <p class="empty">The virtual host has no queues or exchanges of its own yet.</p>}
+      {!map && !error && <Loading />}
+      {map?.places.length === 0 && (
+        <Empty icon={Workflow} title="Nothing to draw yet" action={<Button kind="main" href={link('queues')}>Go to the queues</Button>}>
+          Declare a queue in this virtual host, and bind it to an exchange.
+        </Empty>
+      )}
       {map && map.places.length > 0 && (
-        <Scrolling label="Map">
-          <Drawing label="From publishers to consumers" boxes={map.places.map((place) => boxOf(vhost, map, place, `${kind}:${name}`))} arrows={map.routes.map(arrowOf)} />
-        </Scrolling>
+        <>
+          <Card>
+            <Scrolling label="Map">
+              <Drawing label="From publishers to consumers" boxes={map.places.map((place) => boxOf(vhost, map, place, `${kind}:${name}`))} arrows={map.routes.map(arrowOf)} />
+            </Scrolling>
+          </Card>
+          <Routes map={map} />
+        </>
       )}
     </>
   )

@@ -6,7 +6,8 @@ import { QueueFlows } from './flows'
 import { bytes, count, duration, rate, settingText, ifKnown } from '../format'
 import { Messages } from './messages'
 import { Publish } from './publish'
-import { Badge, Button, Chart, Choice, Figure, FigureRow, Form, Loading, Notice, PageHeader, Problem, Question, Section, Table, Tabs, Text, rateRows, rows, toneOf, trend, useRange } from '../ui'
+import { Badge, Button, Chart, Figure, FigureRow, Loading, Notice, PageHeader, Problem, Section, Table, Tabs, rateRows, rows, toneOf, trend, useRange } from '../ui'
+import { Bindings } from './bindings'
 import { QueueRemoval } from './removals'
 import { QueueSettings, appliedValue } from './queue-settings'
 import { TimeInQueue } from './time-in-queue'
@@ -14,8 +15,6 @@ import { link, mapLink, query } from '../route'
 import { NamedConsumers, StreamFigures, lag } from './stream'
 
 type Consumer = Schema<'Consumer'>
-export type Binding = Schema<'Binding'>
-
 const PARTS: [string | undefined, string][] = [[undefined, 'State'], ['messages', 'Messages'], ['clients', 'Clients']]
 
 type Removed = NonNullable<Schema<'Queue'>['dropped']>
@@ -32,48 +31,6 @@ function Dropped({ dropped }: { dropped: Removed }) {
   const all = reasons.reduce((sum, [key]) => sum + dropped[key], 0)
   const note = reasons.length === 1 ? reasons[0][1] : reasons.map(([key, reason]) => `${count(dropped[key])} ${reason}`).join(', ')
   return all > 0 ? <Figure name="Removed" value={count(all)} note={note} /> : null
-}
-
-function Bindings({ vhost, name }: { vhost: string; name: string }) {
-  const bindings = useRead('/queues/{vhost}/{queue}/bindings', { path: { vhost, queue: name } }, { everyMs: 15_000 })
-  const exchanges = useRead('/exchanges/{vhost}', { path: { vhost }, query: { columns: 'name' } }, { everyMs: 60_000 })
-  const [exchange, setExchange] = useState('amq.topic')
-  const [key, setKey] = useState('')
-  const bind = async () => {
-    await change('post', '/bindings/{vhost}/e/{source}/{kind}/{destination}', { path: { vhost, source: exchange, kind: 'q', destination: name }, body: { routing_key: key } })
-    setKey('')
-  }
-  const [removed, setRemoved] = useState<Binding>()
-  const unbind = (binding: Binding) => change('delete', '/bindings/{vhost}/e/{source}/{kind}/{destination}/{key}', { path: { vhost, source: binding.source, kind: 'q', destination: name, key: binding.properties_key } })
-  const close = () => setRemoved(undefined)
-  return (
-    <Section title="Bindings">
-      <Problem error={bindings.error} />
-      <Table<Binding>
-        label="Bindings"
-        items={bindings.value?.filter((one) => one.source !== '')}
-        keyOf={(one) => one.source + '\n' + one.properties_key}
-        empty="None but the default exchange, by the name of the queue."
-        columns={[
-          { name: 'Exchange', cell: (one) => one.source },
-          { name: 'Routing key', cell: (one) => <code>{one.routing_key}</code> },
-          { name: 'Arguments', wide: true, cell: (one) => (Object.keys(one.arguments).length > 0 ? <code>{JSON.stringify(one.arguments)}</code> : '') },
-          { name: '', cell: (one) => <button type="button" onClick={() => setRemoved(one)}>Unbind …<span class="hidden"> {one.source} {one.routing_key}</span></button> },
-        ]}
-      />
-      <div class="inline">
-        <Form action={bind} submit="Bind">
-          <Choice label="Exchange" value={exchange} onValue={setExchange} options={(exchanges.value ?? [{ name: 'amq.topic' }]).map((one) => one.name).filter(Boolean)} />
-          <Text label="Routing key" value={key} onValue={setKey} />
-        </Form>
-      </div>
-      {removed && (
-        <Question title={`Unbind ${name} from ${removed.source}?`} submit="Unbind" action={() => unbind(removed)} onClose={close}>
-          The queue no longer gets messages with the routing key <code>{removed.routing_key || '(empty)'}</code> from there.
-        </Question>
-      )}
-    </Section>
-  )
 }
 
 function QueueFigures({ queue }: { queue: Schema<'Queue'> }) {

@@ -1,117 +1,101 @@
+import { Plus, Send, Workflow } from 'lucide-preact'
 import { useState } from 'preact/hooks'
-import { change, useRead, useVhosts } from '../data/api'
+import { type Schema, useRead, useVhosts } from '../data/api'
+import { plural, settingLines } from '../format'
+import { exchangeLink, link, mapLink, query, setParameter, useRoute } from '../route'
+import { Button, Card, Choice, Facts, Notice, PageHeader, Problem, Row, Section, Text } from '../ui'
+import { Bindings } from './bindings'
+import { featuresOf, isBuiltIn } from './exchanges'
 import { ExchangeFlows } from './flows'
-import { parseSettings, plural } from '../format'
+import { NewExchange } from './new-exchange'
 import { Publish } from './publish'
-import { Choice, Dialog, Form, Lines, Problem, Section, Table, Text } from '../ui'
-import type { Binding } from './queue'
-import { link, mapLink, setParameter, useRoute } from '../route'
 import { ExchangeDeletion } from './removals'
 
 /** The default exchange, in paths. */
 const DEFAULT = 'amq.default'
 
-/** Exchanges that send each message to the same queues, or to any of them. */
-const ANY_MESSAGE = ['fanout', 'x-random']
-
-const TYPES = ['direct', 'topic', 'fanout', 'headers', 'x-consistent-hash', 'x-modulus-hash', 'x-random']
-
-function NewExchange({ vhost, onClose }: { vhost: string; onClose: (name?: string) => void }) {
-  const [name, setName] = useState('')
-  const [type, setType] = useState('topic')
-  const [settings, setSettings] = useState('')
-  const declare = async () => {
-    await change('put', '/exchanges/{vhost}/{exchange}', { path: { vhost, exchange: name }, body: { type, durable: true, arguments: parseSettings(settings) } })
-    onClose(name)
-  }
+/** Asks the node where a message would go. Any exchange can lead to one that reads headers, so each has that field. */
+function Trial({ vhost, exchange, type }: { vhost: string; exchange: string; type: string }) {
+  const key = useRoute().parameters.get('key') ?? ''
+  const [headers, setHeaders] = useState('')
+  const [isDescribed, setDescribed] = useState(key !== '')
+  const [isPublishing, setPublishing] = useState(false)
+  const { value: route, error } = useRead('/quorate/v1/exchanges/{vhost}/{exchange}/route', { path: { vhost, exchange }, query: { routing_key: key, headers: headers || undefined } }, { subject: link(vhost, exchange) })
+  // Before a message is described, "to no queue" would be a false alarm.
+  const isWaiting = !isDescribed && route?.queue_count === 0 && type !== 'fanout'
   return (
-    <Dialog title="New exchange" onClose={onClose}>
-      <Form action={declare} submit="Declare" onCancel={onClose}>
-        <Text label="Name" value={name} onValue={setName} required />
-        <Choice label="Type" value={type} onValue={setType} options={TYPES} />
-        <Lines label="Arguments" value={settings} onValue={setSettings} rows={2} hint="One a line, such as alternate-exchange = unrouted. None are needed." />
-      </Form>
-    </Dialog>
+    <Section title="Where would this message go?">
+      <Row>
+        <Text label="Routing key" value={key} onValue={(value) => { setDescribed(true); setParameter('key', value) }} />
+        <Text label="Headers" value={headers} onValue={(value) => { setDescribed(true); setHeaders(value) }} placeholder='{"region": "eu"}' />
+      </Row>
+      <Problem error={error} />
+      {isWaiting && <p class="quiet">Enter {type === 'headers' ? 'headers' : 'a routing key'}.</p>}
+      {route && !error && !isWaiting && (route.queue_count === 0
+        ? <Notice severity="warning" role="status">To no queue: it would be lost, or returned if it is mandatory.</Notice>
+        : (
+          <Notice severity="ok" role="status" title={`To ${plural(route.queue_count, 'queue')}.`}>
+            <ul class="names told">{route.queues.map((queue) => <li key={queue}><a href={link('queues', vhost, queue)}>{queue}</a></li>)}</ul>
+            {route.queue_count > route.queues.length && <p>The first {route.queues.length} are shown.</p>}
+          </Notice>
+        ))}
+      {isPublishing ? <Publish vhost={vhost} exchange={exchange} routingKey={key} headers={headers} /> : <Button icon={Send} onClick={() => setPublishing(true)}>Publish a message there</Button>}
+    </Section>
   )
 }
 
-/** Where a message would go, and what an exchange is bound to. */
+function Properties({ exchange }: { exchange: Schema<'Exchange'> }) {
+  const settings = settingLines(exchange.arguments)
+  return <Facts facts={[['Features', featuresOf(exchange).join(', ') || 'durable'], ['Policy', exchange.policy], ['Arguments', settings !== '' && <code>{settings.replaceAll('\n', ', ')}</code>]]} />
+}
+
+/** The page of an exchange: where a message would go, its bindings, and who publishes to it. */
 export function Routing() {
   const { parameters } = useRoute()
   const vhosts = useVhosts()
   const vhost = parameters.get('vhost') ?? vhosts[0] ?? ''
-  const exchange = parameters.get('exchange') ?? 'amq.topic'
-  const key = parameters.get('key') ?? ''
-  const [headers, setHeaders] = useState('')
-  const [isDescribed, setDescribed] = useState(key !== '')
+  const name = parameters.get('exchange') ?? 'amq.topic'
   const [dialog, setDialog] = useState<'new' | 'delete'>()
-  const [isPublishing, setPublishing] = useState(false)
-  const exchanges = useRead('/exchanges/{vhost}', vhost ? { path: { vhost }, query: { columns: 'name,type' } } : null, { everyMs: 15_000 })
-  const path = { vhost, exchange }
-  const route = useRead('/quorate/v1/exchanges/{vhost}/{exchange}/route', vhost ? { path, query: { routing_key: key, headers: headers || undefined } } : null, { subject: link(vhost, exchange) })
-  const bindings = useRead('/exchanges/{vhost}/{exchange}/bindings/source', vhost ? { path } : null, { everyMs: 15_000 })
-  const type = exchanges.value?.find((other) => other.name === exchange)?.type
-  // before a message is described, "to no queue" would be a false alarm
-  const isWaiting = !isDescribed && route.value?.queue_count === 0 && !ANY_MESSAGE.includes(type ?? '')
-  const name = exchange === DEFAULT ? 'the default exchange' : exchange
-  const close = (chosen?: string) => {
+  const names = useRead('/exchanges/{vhost}', vhost ? { path: { vhost }, query: { columns: 'name,type' } } : null, { everyMs: 15_000 })
+  const found = useRead('/exchanges/{vhost}/{exchange}', vhost ? { path: { vhost, exchange: name }, query: { columns: 'name,type,durable,auto_delete,internal,arguments,policy' } } : null, { everyMs: 15_000 })
+  const exchange = found.value
+  const deleted = (isDone: boolean) => {
     setDialog(undefined)
-    if (chosen) {
-      setParameter('exchange', chosen)
+    if (isDone) {
+      setParameter('exchange', '')
     }
   }
   return (
     <>
-      <header>
-        <h1>Routing</h1>
-        {type && <a href={mapLink(vhost, 'exchange', exchange)}>Show on the map</a>}
-        <button type="button" onClick={() => setDialog('new')}>New exchange</button>
-        {type && !exchange.startsWith('amq.') && <button type="button" onClick={() => setDialog('delete')}>Delete {exchange} …</button>}
-      </header>
-      <Section title="Where would this message go?">
-        <div class="row">
-          {vhosts.length > 1 && <Choice label="Virtual host" value={vhost} onValue={(value) => { setParameter('exchange', ''); setParameter('vhost', value) }} options={vhosts} />}
+      <PageHeader title="Routing" about="Try where an exchange sends a message, and change its bindings.">
+        {exchange && <Button icon={Workflow} href={mapLink(vhost, 'exchange', name)}>Show on the map</Button>}
+        {exchange && !isBuiltIn(name) && <Button onClick={() => setDialog('delete')}>Delete …</Button>}
+        <Button icon={Plus} onClick={() => setDialog('new')}>New exchange</Button>
+      </PageHeader>
+      <Card>
+        <Row>
+          {vhosts.length > 1 && <Choice label="Virtual host" value={vhost} onValue={(value) => (location.hash = link('routing') + query({ vhost: value }))} options={vhosts} />}
           <Choice
             label="Exchange"
-            value={exchange}
-            onValue={(value) => setParameter('exchange', value)}
-            options={(exchanges.value ?? []).map((other) => [other.name || DEFAULT, `${other.name || 'default exchange'} (${other.type})`] as [string, string])}
+            value={name}
+            onValue={(value) => (location.hash = exchangeLink(vhost, value))}
+            options={(names.value ?? []).map((other): [string, string] => [other.name || DEFAULT, `${other.name || 'default exchange'} (${other.type})`])}
           />
-          <Text label="Routing key" value={key} onValue={(value) => { setDescribed(true); setParameter('key', value) }} />
-          {type === 'headers' && <Text label="Headers" value={headers} onValue={(value) => { setDescribed(true); setHeaders(value) }} placeholder='{"region": "eu"}' />}
+        </Row>
+        {found.error?.status === 404 ? <Notice severity="warning">There is no exchange {name} in {vhost}. Choose another one.</Notice> : <Problem error={found.error ?? names.error} />}
+        {exchange && <Properties exchange={exchange} />}
+      </Card>
+      {exchange && (
+        <div class="stack" key={link(vhost, name)}>
+          <Trial vhost={vhost} exchange={name} type={exchange.type} />
+          {name === DEFAULT
+            ? <Notice severity="info">The default exchange has no bindings. It sends a message to the queue that its routing key names.</Notice>
+            : <><Bindings vhost={vhost} name={name} end="source" /><Bindings vhost={vhost} name={name} end="exchange" /></>}
+          <ExchangeFlows vhost={vhost} name={name} />
         </div>
-        <Problem error={route.error} />
-        {isWaiting && <p class="quiet">Enter {type === 'headers' ? 'headers' : 'a routing key'}.</p>}
-        {route.value && !route.error && !isWaiting && (
-          <div aria-live="polite">
-            <p class={route.value.queue_count === 0 ? 'health degraded' : 'health ok'}>
-              {route.value.queue_count === 0 ? 'To no queue: it would be lost, or returned if it is mandatory.' : `To ${plural(route.value.queue_count, 'queue')}.`}
-            </p>
-            <ul class="names">{route.value.queues.map((queue) => <li key={queue}><a href={link('queues', vhost, queue)}>{queue}</a></li>)}</ul>
-            {route.value.queue_count > route.value.queues.length && <p class="quiet">The first {route.value.queues.length} are shown.</p>}
-          </div>
-        )}
-        {isPublishing ? <Publish vhost={vhost} exchange={exchange} routingKey={key} /> : <button type="button" onClick={() => setPublishing(true)}>Publish a message there</button>}
-      </Section>
-      <Section title={`Bindings of ${name}`}>
-        <Problem error={bindings.error} />
-        <Table<Binding>
-          label="Bindings"
-          items={bindings.value}
-          keyOf={(binding) => [binding.destination_type, binding.destination, binding.properties_key].join('\n')}
-          empty="None."
-          columns={[
-            { name: 'To', cell: (binding) => (binding.destination_type === 'queue' ? <a href={link('queues', vhost, binding.destination)}>{binding.destination}</a> : `exchange ${binding.destination}`) },
-            { name: 'Routing key', cell: (binding) => <code>{binding.routing_key}</code> },
-            { name: 'Arguments', wide: true, cell: (binding) => (Object.keys(binding.arguments).length > 0 ? <code>{JSON.stringify(binding.arguments)}</code> : '') },
-          ]}
-        />
-      </Section>
-      {vhost && <ExchangeFlows vhost={vhost} name={exchange} />}
-      {dialog === 'new' && <NewExchange vhost={vhost} onClose={close} />}
-      {dialog === 'delete' && (
-        <ExchangeDeletion vhost={vhost} exchange={exchange} onClose={(isDone) => { close(); if (isDone) setParameter('exchange', '') }} />
       )}
+      {dialog === 'new' && <NewExchange vhost={vhost} onClose={() => setDialog(undefined)} />}
+      {dialog === 'delete' && <ExchangeDeletion vhost={vhost} exchange={name} onClose={deleted} />}
     </>
   )
 }

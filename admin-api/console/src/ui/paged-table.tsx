@@ -142,7 +142,7 @@ export function PagedTable<T>({ load, filter, columns, keyOf, nameOf, label, sor
               const isDown = sort.startsWith('-')
               return (
                 <th key={column.name} class={kind(column)} style={{ width: column.width }} aria-sort={isOn ? (isDown ? 'descending' : 'ascending') : undefined}>
-                  {column.sort === undefined ? column.name : (
+                  {column.sort === undefined ? column.name || <span class="hidden">Actions</span> : (
                     <button type="button" onClick={() => onSort((isOn ? !isDown : column.number) ? '-' + column.sort : column.sort!)}>
                       {column.name}
                     </button>
