@@ -48,9 +48,10 @@ test('the export of one virtual host is imported into another', async ({ page, o
 test('an import is offered only if its plan says that it succeeds', async ({ page, open }) => {
   const queues = ['a', 'b'].map((name) => ({ name: 'part.' + name, vhost: '/' }))
   await open('cluster')
-  await choose(page, { queues, policies: [{ name: 'limit', vhost: '/', pattern: '^part', definition: { 'max-length': 'many' } }] })
+  const policy = (name, priority, length) => ({ name, priority, vhost: '/', pattern: '^part', definition: { 'max-length': length } })
+  await choose(page, { queues, policies: [policy('invalid', 1, 'many'), policy('lower', 0, 5)] })
   await expect(dialog(page).getByRole('alert')).toContainText('This file cannot be imported.')
-  await expect(dialog(page)).toContainText('max-length')
+  await expect(dialog(page)).toContainText("policy 'lower' could apply in its place")
   await expect(offers(page)).toHaveCount(0)
   await page.keyboard.press('Escape')
 

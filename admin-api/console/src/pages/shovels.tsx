@@ -11,6 +11,7 @@ type Shovel = Schema<'Shovel'>
 
 const source = (one: Shovel) => <End name={one.src_queue ?? one.src_exchange ?? one.src_address} vhost={one.src_vhost} uri={one.src_uri} />
 const destination = (one: Shovel) => <End name={one.dest_queue ?? one.dest_exchange ?? one.dest_address} vhost={one.dest_vhost} uri={one.dest_uri} />
+const state = (one: Shovel) => <State state={one.blocked_status ?? one.state} />
 
 export function Shovels({ mayEdit }: { mayEdit: boolean }) {
   const shovels = useRead('/shovels', {})
@@ -21,7 +22,7 @@ export function Shovels({ mayEdit }: { mayEdit: boolean }) {
     <Name reason={shovel.reason ?? (shovel.no_route && `No queue takes messages for ${shovel.no_route}.`)}>
       <Button kind="link" title="Show its definition" onClick={() => setDialog({ kind: 'view', shovel })}>{shovel.name}</Button>
       {shovel.vhost !== '/' && <> <small class="setting">defined in <bdi>{shovel.vhost}</bdi></small></>}
-      <small class="narrow">{source(shovel)} → {destination(shovel)}</small>
+      <small class="narrow">{state(shovel)} {source(shovel)} → {destination(shovel)}</small>
     </Name>
   )
   const actions = (shovel: Shovel) => {
@@ -52,7 +53,7 @@ export function Shovels({ mayEdit }: { mayEdit: boolean }) {
           { name: 'To', wide: true, cell: destination },
           { name: 'Forwarded', number: true, wide: true, cell: (one) => ifKnown(one.forwarded) },
           { name: 'Unroutable', number: true, wide: 'wider', cell: (one) => ifKnown(one.unroutable) },
-          { name: 'State', cell: (one) => <State state={one.blocked_status ?? one.state} /> },
+          { name: 'State', wide: true, cell: state },
           ...(mayEdit ? [{ name: '', cell: actions }] : []),
         ]}
       />
