@@ -55,6 +55,11 @@ record Features(
   /** From this seed on, slices are so small that the few messages of a run need several. */
   static final int FIRST_WITH_SLICES = 1_000_000;
 
+  /**
+   * From this seed on, many consumers take their queue over. Few earlier seeds have two at once.
+   */
+  static final int FIRST_WITH_MANY_TAKEOVERS = 2_000_000;
+
   /** Of all copies of one message, which the checks compare one by one. */
   private static final int MAX_FAN_OUT_BYTES = 48 << 20;
 

@@ -469,6 +469,10 @@ final class Simulation implements AutoCloseable {
     catalog.add(-id);
   }
 
+  boolean hasManyTakeovers() {
+    return seed >= Features.FIRST_WITH_MANY_TAKEOVERS;
+  }
+
   /** Whether most consumers share a prefetch. It is not drawn, so other seeds stay as they are. */
   boolean hasSharedPrefetches() {
     return mutation == Mutation.NONE

@@ -205,7 +205,7 @@ final class Workload {
     if (shares) {
       consumer.consumeIn(
           channels.computeIfAbsent(process, at -> new SimChannel(sim, at)), time.between(0, 2));
-    } else if (time.oneIn(30)
+    } else if (time.oneIn(sim.hasManyTakeovers() ? 2 : 30)
         // a node itself closes a client whose session another of its clients takes over
         && others.stream().noneMatch(c -> c.mayConsume() && c.process() == process)) {
       consumer.takeOver(time.between(0, 8), others);
