@@ -14,7 +14,7 @@ async function ask(path) {
 export const HOME = 2
 
 export const cluster = {
-  /** Its addresses `api`, `amqp` (without a virtual host) and `admin`, and the path of the command `quorate`. */
+  /** Its addresses `api`, `amqp` (without a virtual host) and `admin`, and the paths of its operator `key` and of the command `quorate`. */
   node: (node) => ask(`node/${node}`),
   kill: (node) => ask(`kill/${node}`),
   /** The node keeps its sockets open, and does not reply. */

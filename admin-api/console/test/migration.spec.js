@@ -1,10 +1,10 @@
 import amqp from 'amqplib'
-import { api, cluster, expect, test } from './fixtures.js'
+import { HOME, api, cluster, expect, test } from './fixtures.js'
 
 test('a migration shows what is still at RabbitMQ, and its account at the end', async ({ page, open, check }) => {
   const rabbitMq = await cluster.rabbitMq()
   const allowed = [rabbitMq.api, rabbitMq.amqp].map((address) => new URL(address).host).join()
-  expect(await cluster.quorate('settings', 'set', 'bridge.allow', allowed)).toMatchObject({ code: 0 })
+  expect(await cluster.quorate('settings', 'set', `bridge.allow=${allowed}`, '--key', (await cluster.node(HOME)).key)).toMatchObject({ code: 0 })
   const client = await amqp.connect(rabbitMq.amqp, { clientProperties: { connection_name: '<b>billing' } })
   const channel = await client.createConfirmChannel()
   await channel.assertQueue('<i>invoices')

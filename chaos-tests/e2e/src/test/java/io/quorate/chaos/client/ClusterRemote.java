@@ -86,6 +86,7 @@ final class ClusterRemote implements AutoCloseable {
         "api", cluster.apiUri(node),
         "amqp", "amqp://guest:guest@" + cluster.host(node) + ":" + cluster.amqpPort(node),
         "admin", cluster.admin(node).address(),
+        "key", cluster.data(node).resolve("operator.key").toString(),
         "quorate", cluster.distribution().resolve("bin/quorate").toString());
   }
 
