@@ -122,7 +122,7 @@ enum Mutation {
   /** A leader proposes operations that fit into no entry. */
   OVERSIZED_PROPOSED("bytes in flight", 395),
   /** A leader requeues all messages of a lost node at once. */
-  LEADER_WITHOUT_SLICES("requeues in one entry", Features.FIRST_WITH_SLICES),
+  LEADER_WITHOUT_SLICES("requeues in one entry", Features.FIRST_WITH_SLICES + 43),
   /** A node sends all that a client requeues at once. */
   CLIENT_WITHOUT_SLICES("requeues in one operation", Features.FIRST_WITH_SLICES),
   /** Dead letters without a destination keep their numbers, and later ones cannot pass. */
