@@ -35,7 +35,7 @@ test('a list of 5,000 queues has and asks for only the rows in sight, and Back r
       asked.add(`page ${searchParams.get('page')} of ${searchParams.get('page_size')} rows`)
     }
   })
-  await open('queues')
+  await open('queues?filter=many.')
   await expect(page.getByRole('table', { name: 'Queues' })).toHaveAttribute('aria-rowcount', '5001')
   await page.evaluate(() => scrollTo(0, 3050 * 34))
   await expect(queueLink(page, 'many.3055')).toBeInViewport()

@@ -11,12 +11,17 @@ async function fillElsewhere(connect, queue) {
     channel.sendToQueue(queue, Buffer.from(body))
   }
   await channel.waitForConfirms()
-  const { groups, nodes } = await api('GET', 'quorate/v1/cluster')
-  for (const group of groups.filter((one) => one.id >= 0 && one.leader === HOME)) {
-    await api('PUT', `quorate/v1/groups/${group.id}/leader`, { node: OTHERS[0] })
-  }
-  const { leader } = await api('GET', `queues/%2F/${queue}`)
-  return nodes.find((node) => node.name === leader).id
+  let leader
+  await expect(async () => {
+    const { groups, nodes } = await api('GET', 'quorate/v1/cluster')
+    for (const group of groups.filter((one) => one.id >= 0 && one.leader === HOME)) {
+      await api('PUT', `quorate/v1/groups/${group.id}/leader`, { node: OTHERS[0] })
+    }
+    const figures = await api('GET', `queues/%2F/${queue}`)
+    leader = nodes.find((node) => node.name === figures.leader)?.id
+    expect(OTHERS).toContain(leader)
+  }, 'the queue has its leader at another node').toPass()
+  return leader
 }
 
 test('a frozen node makes the page old, and its return makes it current', async ({ page, open, check }) => {

@@ -28,8 +28,6 @@ export interface Shown<T> {
   value?: T
   /** For the page to show. It is missing where the shell says that the page is old. */
   error?: Error & { status?: number }
-  /** Whether the value is still that of another request for the same subject. */
-  isPrevious: boolean
 }
 
 interface Options {
@@ -81,7 +79,7 @@ export function useLoad<T>(key: unknown[] | null, load: (read: Read, last?: T) =
     },
   }, cache)
   isWaiting.current = key !== null && (data === undefined || isPlaceholderData)
-  return { value: data?.value, error: data && !isOld(data) ? data.error : undefined, isPrevious: isPlaceholderData }
+  return { value: data?.value, error: data && !isOld(data) ? data.error : undefined }
 }
 
 /** Keeps the reply of a route current while the component is on the screen. With null for the parts it reads nothing. */
