@@ -50,8 +50,8 @@ test('numbers in arguments keep their digits', async ({ page, open }) => {
   await page.getByLabel('Name', { exact: true }).fill('exact')
   await page.getByLabel('Arguments').fill('owner = 1234567890123456789\nfactor = 1.0')
   await page.getByLabel('Name', { exact: true }).press('Enter')
-  await expect(page.getByRole('row', { name: 'owner' })).toContainText('1234567890123456789')
-  await expect(page.getByRole('row', { name: 'factor' })).toContainText('1.0')
+  await expect(text(page, 'owner = 1234567890123456789')).toBeVisible()
+  await expect(text(page, 'factor = 1.0')).toBeVisible()
   expect(await exactly('queues/%2F/exact?columns=arguments.owner,arguments.factor')).toBe('{"arguments":{"owner":1234567890123456789,"factor":1.0}}')
 })
 

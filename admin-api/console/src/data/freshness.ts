@@ -37,8 +37,10 @@ export interface Freshness {
 function current(): Freshness {
   const readings = cache.getQueryCache().findAll({ type: 'active' }).flatMap((one) => (one.state.data ? [one.state.data as Reading] : []))
   const pulse = cache.getQueryData<Reading>(PULSE.queryKey)
-  const old = pulse && isOld(pulse) ? [pulse] : readings.filter(isOld)
-  const times = old.flatMap((one) => one.at ?? [])
+  const isDown = pulse !== undefined && isOld(pulse)
+  const old = isDown ? [pulse] : readings.filter(isOld)
+  // the node can fail between the page's first reply and the first pulse
+  const times = (isDown && pulse.at === undefined ? readings : old).flatMap((one) => one.at ?? [])
   return {
     outage: old[0]?.error?.message,
     since: times.length > 0 ? Math.min(...times) : undefined,

@@ -26,7 +26,7 @@ export const read = reader()
 
 export interface Shown<T> {
   value?: T
-  /** For the page to show. It is missing where the shell says that the page is old. */
+  /** For the page to show. It is missing where the shell says that the page is old, or asks for a login. */
   error?: Error & { status?: number }
 }
 
@@ -79,7 +79,7 @@ export function useLoad<T>(key: unknown[] | null, load: (read: Read, last?: T) =
     },
   }, cache)
   isWaiting.current = key !== null && (data === undefined || isPlaceholderData)
-  return { value: data?.value, error: data && !isOld(data) ? data.error : undefined }
+  return { value: data?.value, error: data && !isOld(data) && !isLoginMissing(data.error) ? data.error : undefined }
 }
 
 /** Keeps the reply of a route current while the component is on the screen. With null for the parts it reads nothing. */

@@ -77,7 +77,8 @@ export function PagedTable<T>({ load, filter, columns, keyOf, nameOf, label, sor
     asked.current = { list, sort }
   }, [list, sort])
 
-  useEffect(() => {
+  // a plain effect would still listen when the table is gone
+  useLayoutEffect(() => {
     const look = () => {
       const top = body.current!.getBoundingClientRect().top
       const first = Math.max(0, Math.floor(-top / ROW_PX) - 5)

@@ -61,6 +61,7 @@ async function look(name) {
       assert.deepEqual(violations.map((one) => `${one.id}: ${one.nodes[0].html}`), [], `${name}, ${width} px, ${colorScheme}`)
     }
   }
+  await page.setViewportSize({ width: 1200, height: 800 }) // A narrow window hides the menu, which has Log out.
 }
 
 await visit('the provider is down, and passwords work', { isDown: true })
@@ -84,7 +85,7 @@ for (const node of nodes) {
 await logIn('<i>al\u202eice</i>')
 await page.getByRole('heading', { name: 'Connections' }).waitFor()
 assert.equal(page.url(), address + '#/connections')
-assert.equal(await page.locator('nav bdi').textContent(), String.raw`<i>al\u202eice</i>`)
+assert.equal(await page.locator('.user bdi').textContent(), String.raw`<i>al\u202eice</i>`)
 assert.equal(await page.getByRole('link', { name: 'Cluster', exact: true }).count(), 1, 'the role is an alias of the tag monitoring')
 assert.equal(await page.getByRole('link', { name: 'Access' }).count(), 0)
 assert.equal(await page.evaluate(() => document.cookie + localStorage.length + sessionStorage.length), '00', 'scripts see no login')
