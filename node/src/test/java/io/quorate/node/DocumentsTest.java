@@ -63,7 +63,9 @@ class DocumentsTest {
   private static final Map<String, String> CLASSES = new TreeMap<>();
 
   private static final Set<Path> PACKAGES = new HashSet<>();
-  private static final StringBuilder FORMATS = new StringBuilder();
+
+  /** The protobuf files and the console's sources, in which one file declares several names. */
+  private static final StringBuilder OTHER_SOURCES = new StringBuilder();
 
   @BeforeAll
   static void readFiles() throws IOException {
@@ -74,8 +76,8 @@ class DocumentsTest {
       } else if (name.endsWith(".java")) {
         CLASSES.merge(name.replace(".java", ""), Files.readString(file), String::concat);
         PACKAGES.add(file.getParent());
-      } else if (name.endsWith(".proto")) {
-        FORMATS.append(Files.readString(file));
+      } else if (name.matches(".*\\.(proto|tsx?)")) {
+        OTHER_SOURCES.append(Files.readString(file));
       }
     }
   }
@@ -237,7 +239,7 @@ class DocumentsTest {
             findInvalidCode(
                 code ->
                     !code.matches("[a-z]+\\.[a-z0-9.-]+")
-                        || code.matches(".*\\.(conf|gz|json|md|migrated|pem)")
+                        || code.matches(".*\\.(conf|gz|json|md|migrated|pem|ts)")
                         || code.equals("mqtt.retained") // a queue
                         || !areas.contains(code.replaceAll("\\..*", ""))
                         || settings.contains(code)
@@ -288,7 +290,7 @@ class DocumentsTest {
     }
     String text = CLASSES.get(named.group(1));
     return text == null
-        ? Pattern.compile("\\b" + named.group(1) + "\\b").matcher(FORMATS).find()
+        ? Pattern.compile("\\b" + named.group(1) + "\\b").matcher(OTHER_SOURCES).find()
         : named.group(2) == null || text.contains(named.group(2));
   }
 }
