@@ -139,8 +139,8 @@ export function Queue({ vhost, name, view, me }: { vhost: string; name: string; 
           {isStream && <NamedConsumers vhost={vhost} name={name} />}
           <Section title="Messages" actions={range.buttons}>
             <div class="charts">
-              <Chart title="In the queue" names={['ready', 'unacked']} samples={rows([value.messages_ready_details, value.messages_unacknowledged_details])} age={range.age} format={(n) => count(Math.round(n))} />
-              <Chart title="Per second" names={['in', 'out']} samples={rateRows([stats?.publish_details, stats?.deliver_get_details])} age={range.age} format={(n) => count(Math.round(n))} />
+              <Chart title="In the queue" names={['ready', 'unacked']} samples={rows([value.messages_ready_details, value.messages_unacknowledged_details])} age={range.age} format={count} />
+              <Chart title="Per second" names={['in', 'out']} samples={rateRows([stats?.publish_details, stats?.deliver_get_details])} age={range.age} format={rate} />
             </div>
           </Section>
           <TimeInQueue buckets={value.time_in_queue} />

@@ -44,9 +44,6 @@ export function Section({ title, about, children, actions }: { title: string; ab
 /** A card that needs no heading, such as the one form of a page. */
 export const Card = ({ children }: { children: ComponentChildren }) => <div class="card">{children}</div>
 
-/** Puts cards side by side while there is room. */
-export const Columns = ({ children }: { children: ComponentChildren }) => <div class="columns">{children}</div>
-
 /** Stands in place of a list without items. Its children say what to do first. */
 export function Empty({ icon: Icon = Inbox, title, action, children }: { icon?: LucideIcon; title: string; action?: ComponentChildren; children?: ComponentChildren }) {
   return (
