@@ -63,7 +63,7 @@ final class Questions implements AutoCloseable {
   record Answer(Outcome outcome, JsonElement body, String error) {}
 
   private static final Pattern READING =
-      Pattern.compile("list|show|status|peek|offsets|find|top|audit|doctor");
+      Pattern.compile("list|show|status|peek|offsets|find|top|audit|doctor|problems|map");
 
   /** The other commands change something, or write or read files. */
   private static final Pattern NOT_READING =
