@@ -9,7 +9,7 @@ enum Situation {
   NEW_LEADER_HAS_EXPIRED_MESSAGE_OF_DELETED_QUEUE(2),
 
   /** The leader has accepted the consumer, and deletes the queue during the last checks. */
-  TIMED_OUT_CONSUMER_IS_LAST_OF_AUTO_DELETE_QUEUE(1905),
+  TIMED_OUT_CONSUMER_IS_LAST_OF_AUTO_DELETE_QUEUE(5242),
 
   /** A takeover runs after its request has timed out, and ends a consumer that came later. */
   TIMED_OUT_TAKEOVER_ENDS_CONSUMER(2_000_038),
