@@ -82,3 +82,6 @@ function fromJson(key: string, text: string): unknown {
     return text
   }
 }
+
+/** The name of a queue or an exchange, with its virtual host unless that is the usual one. */
+export const nameOf = ({ vhost, name }: { vhost: string; name: string }) => (vhost === '/' ? name : `${name} in ${vhost}`)

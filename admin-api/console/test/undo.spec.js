@@ -47,6 +47,23 @@ test('each deleted queue returns with its bindings and arguments, also an empty 
   expect(await api('GET', 'bindings/%2F/e/amq.topic/q/three.bound')).toHaveLength(1)
 })
 
+test('a purge leaves a queue of the same name in another virtual host alone', async ({ page, open, connect }) => {
+  await api('PUT', 'vhosts/other', {})
+  const [here, there] = [await connect(), await connect({ vhost: 'other' })]
+  await fill(here, 'twin', 2)
+  await fill(there, 'twin', 5)
+  await open('queues?filter=twin')
+
+  await page.getByLabel('Select twin in other').check()
+  await button(page, 'Purge …').click()
+  await button(page, 'Purge 5 messages').click()
+
+  await expectReady(there, 'twin', 0)
+  await expectReady(here, 'twin', 2)
+  await button(page, 'Dismiss').click()
+  await expect(bar(page)).toHaveCount(0)
+})
+
 test('a purge that is refused for one queue can be undone for the other', async ({ page, connect }) => {
   const channel = await connect()
   for (const queue of ['part.mine', 'part.revoked', 'part.theirs']) {
@@ -61,6 +78,7 @@ test('a purge that is refused for one queue can be undone for the other', async 
 
   await button(page, 'Purge …').click()
   await expect(dialog(page)).toContainText('Left as it is: part.theirs.')
+  await expect(dialog(page)).toContainText('as far as the trash has room')
   await permit('mine')
   await button(page, 'Purge 4 messages').click()
   await expect(bar(page)).toContainText('the purge of 1 of 3 queues')

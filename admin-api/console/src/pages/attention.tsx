@@ -1,10 +1,9 @@
 import { CircleCheck, TrendingUp } from 'lucide-preact'
 import { type ClusterHealth, type Item, type Shown, useFreshness, useRead } from '../data/api'
-import { count, plural, rate } from '../format'
+import { count, nameOf, plural, rate } from '../format'
 import { link } from '../route'
 import { Empty, Loading, Problem, Section } from '../ui'
 import { ClusterConcern, type Concern, ConcernRow, clusterConcerns } from './concerns'
-import { nameOf } from './queues'
 
 type Group = Item<'ListQueueProblemsResponse', 'groups'>
 

@@ -1,7 +1,6 @@
-import { count, ifKnown, moment } from '../format'
+import { count, ifKnown, moment, nameOf } from '../format'
 import { type Item, type Schema, useRead } from '../data/api'
 import { Figure, FigureRow, Notice, Problem, Section, Table } from '../ui'
-import { nameOf } from './queues'
 import { link } from '../route'
 
 type Side = Schema<'Migration'>['rabbitmq']

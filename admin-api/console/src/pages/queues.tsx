@@ -1,7 +1,7 @@
 import { Layers, Plus } from 'lucide-preact'
 import { useState } from 'preact/hooks'
 import { type Parts, type Queue, type Read, read, useVhosts } from '../data/api'
-import { count, duration, plural, rate, ifKnown } from '../format'
+import { count, duration, nameOf, plural, rate, ifKnown } from '../format'
 import { Badge, Button, type Column, Empty, Form, PageHeader, PagedTable, SeverityIcon, Spark, rows, toneOf, trend } from '../ui'
 import { link, query, setParameter, useRoute } from '../route'
 import { NewQueue, declareQueue } from './new-queue'
@@ -21,8 +21,6 @@ const isName = (filter: string) => /^[\p{L}\p{N}][\p{L}\p{N}_./-]*$/u.test(filte
 const withCondition = (filter: string, condition: string) => (filter.split(/\s+/).includes(condition) ? filter : `${filter} ${condition}`.trim())
 
 const keyOf = (queue: Queue) => link(queue.vhost, queue.name)
-
-export const nameOf = (queue: { vhost: string; name: string }) => (queue.vhost === '/' ? queue.name : `${queue.name} in ${queue.vhost}`)
 
 /** Of one virtual host, or of all. */
 const readPage = (read: Read, vhost: string, query: Parts<'/queues'>['query'] & { page: number }) => (vhost ? read('/queues/{vhost}', { path: { vhost }, query }) : read('/queues', { query }))

@@ -1,7 +1,7 @@
 // The questions before something goes to the trash. Each shows the node's plan, which also says whether the step can be undone.
 import type { ComponentChildren } from 'preact'
 import { ApiError, change, forEach, read, useOnce } from '../data/api'
-import { count, plural } from '../format'
+import { count, nameOf, plural } from '../format'
 import { Dialog, Form, Irreversible, Loading, Notice, Problem } from '../ui'
 import { type Entry, TRASH } from './trash-entry'
 import { type Removed, offerUndo } from './undo'
@@ -13,11 +13,10 @@ interface Named {
 
 const OFFER_UNDO = { 'offer-undo': true }
 
-const nameOf = ({ vhost, name }: Named) => (vhost === '/' ? name : `${name} in ${vhost}`)
-
 const some = (names: string[]) => names.slice(0, 10).join(', ') + (names.length > 10 ? ` and ${count(names.length - 10)} more` : '')
 
-const Undoable = () => <p class="quiet">You can undo this.</p>
+/** The node cannot foresee the room for messages that it has not counted, or for those of several plans together. */
+const Undoable = ({ isRoomKnown = true }) => <p class="quiet">You can undo this{!isRoomKnown && ', as far as the trash has room for all the messages'}.</p>
 
 function PlannedRemoval<Plan>({ title, plan, submit, action, onClose, children }: {
   title: string
@@ -56,8 +55,10 @@ async function planQueues(queues: Named[], isPurge: boolean) {
   await forEach(plans, (plan) => plan.queue.name, async (plan) => {
     const path = { vhost: plan.queue.vhost, queue: plan.queue.name }
     try {
-      const { undo, ...figures } = await read(`/quorate/v1/queues/{vhost}/{queue}/${isPurge ? 'purge' : 'deletion'}-plan`, { path })
-      Object.assign(plan, figures, { obstacle: undo.obstacle })
+      const reply = await read(`/quorate/v1/queues/{vhost}/{queue}/${isPurge ? 'purge' : 'deletion'}-plan`, { path })
+      plan.messages = reply.messages
+      plan.consumers = 'consumers' in reply ? reply.consumers : 0
+      plan.obstacle = reply.undo.obstacle
     } catch (error) {
       plan.refusal = (error as Error).message
     }
@@ -113,19 +114,20 @@ export function QueueRemoval({ kind, queues, onClose }: { kind: 'purge' | 'delet
       {({ accepted, refused }) => {
         const [messages, consumers] = [sum(accepted, 'messages'), sum(accepted, 'consumers')]
         const obstacles = byReason(accepted, 'obstacle')
+        const isUncounted = accepted.some((plan) => plan.messages === undefined)
         return (
           <>
             {queues.length > 1 && <p class="quiet">{some(accepted.map((plan) => nameOf(plan.queue)))}</p>}
             {accepted.length > 0 && (
               <p>
-                This removes <strong>{accepted.some((plan) => plan.messages === undefined) ? 'an unknown number of messages' : plural(messages, 'message')}</strong>
+                This removes <strong>{isUncounted ? 'an unknown number of messages' : plural(messages, 'message')}</strong>
                 {isPurge ? '. Unacknowledged messages stay.' : `, and the arguments and bindings of ${accepted.length === 1 ? 'the queue' : 'the queues'}.`}
                 {consumers > 0 && ` It cancels ${plural(consumers, 'consumer')}.`}
               </p>
             )}
             {byReason(refused, 'refusal').map(({ reason, names }) => <Notice key={reason} severity="critical" title={`Left as it is: ${names}.`}>{reason}</Notice>)}
             {obstacles.map(({ reason, names }) => <Irreversible key={reason} part={queues.length > 1 ? names : undefined} reason={reason} />)}
-            {accepted.length > 0 && obstacles.length === 0 && <Undoable />}
+            {accepted.length > 0 && obstacles.length === 0 && <Undoable isRoomKnown={!isUncounted && accepted.filter((plan) => plan.messages).length <= 1} />}
           </>
         )
       }}
@@ -176,7 +178,7 @@ export function VhostDeletion({ vhost, onClose }: { vhost: string; onClose: (isD
           </p>
           {plan.undo_obstacle && <Irreversible part="some or all of its messages" reason={plan.undo_obstacle} />}
           {plan.definitions_obstacle && <Irreversible part="its definitions" reason={plan.definitions_obstacle} />}
-          {!plan.undo_obstacle && !plan.definitions_obstacle && <Undoable />}
+          {!plan.undo_obstacle && !plan.definitions_obstacle && <Undoable isRoomKnown={plan.messages !== undefined} />}
         </>
       )}
     </PlannedRemoval>

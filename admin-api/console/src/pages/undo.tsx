@@ -68,6 +68,10 @@ const ORDER: Tone[] = ['critical', 'warning', 'info', 'ok']
 
 const MAX_LINES = 200
 
+/** The pauses between two readings of the trash. */
+const RESTORING_MS = 1000
+const IDLE_MS = 5000
+
 function Report({ lines }: { lines: (Line & { name?: string })[] }) {
   const shown = lines.sort((a, b) => ORDER.indexOf(a.severity) - ORDER.indexOf(b.severity)).slice(0, MAX_LINES)
   return (
@@ -84,7 +88,7 @@ function Report({ lines }: { lines: (Line & { name?: string })[] }) {
 function Undo({ offer, number, onClose }: { offer: Offer; number: number; onClose: () => void }) {
   const [further, setFurther] = useState<Removed[]>()
   const [attempts, setAttempts] = useState(new Map<Removed, Attempt>())
-  const [everyMs, setEveryMs] = useState<number | false>(2000)
+  const [everyMs, setEveryMs] = useState<number | false>(IDLE_MS)
   const trash = useLoad(['undo', number], async (read, last?: Map<string, Entry>) => {
     const { entries, silent_shards: silent } = await read(TRASH, {})
     // While a shard elects its leader, its entries are missing.
@@ -103,7 +107,8 @@ function Undo({ offer, number, onClose }: { offer: Offer; number: number; onClos
   }
   const rows = [...offer.items, ...further ?? []].map(follow)
   const isOver = rows.every(({ item, entry, id }) => !id && entry?.state !== 'restoring' && (entry || !item.isIn))
-  useEffect(() => setEveryMs(!isOver && 2000), [isOver])
+  const isRestoring = rows.some(({ entry }) => entry?.state === 'restoring')
+  useEffect(() => setEveryMs(!isOver && (isRestoring ? RESTORING_MS : IDLE_MS)), [isOver, isRestoring])
 
   const reversal = further ? undefined : offer.reversal
   const undo = async () => {
