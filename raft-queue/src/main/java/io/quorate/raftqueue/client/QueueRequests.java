@@ -226,7 +226,8 @@ public final class QueueRequests {
             .setBackwards(options.backwards())
             .setMaxMessages(options.maxMessages())
             .setMaxBytes(maxBytes)
-            .setMaxBodyBytes(options.maxBodyBytes());
+            .setMaxBodyBytes(options.maxBodyBytes())
+            .addAllOnlyPositions(options.onlyPositions());
     return sender
         .apply(queue, Request.newBuilder().setPeek(peek))
         .thenApply(

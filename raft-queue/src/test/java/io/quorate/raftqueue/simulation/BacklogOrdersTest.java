@@ -65,7 +65,8 @@ class BacklogOrdersTest implements SteppedShard.Disk {
     MANY_GROUPS,
     LONG_GROUPS,
     LAST_VALUES,
-    PEEKS
+    PEEKS,
+    REPAIRS
   }
 
   private static final QueueRef QUEUE = new QueueRef(1, SimRaft.SHARD);
@@ -160,7 +161,7 @@ class BacklogOrdersTest implements SteppedShard.Disk {
     return switch (order) {
       case LAST_VALUES -> lastOfKey.values().stream().sorted().toList();
       case RETRIES, REQUEUES -> giveBackSome(order == Order.RETRIES);
-      case PEEKS -> all.stream().filter(any -> random.nextInt(5) == 0).toList();
+      case PEEKS, REPAIRS -> all.stream().filter(any -> random.nextInt(5) == 0).toList();
       default -> all;
     };
   }
@@ -214,6 +215,10 @@ class BacklogOrdersTest implements SteppedShard.Disk {
       shuffled.forEach(this::peek);
       return;
     }
+    if (order == Order.REPAIRS) {
+      peekChosen(expected);
+      return;
+    }
     for (int i = 0; i < 8 && order != Order.EXPIRY; i++) {
       workers.add(new Worker(50));
     }
@@ -232,6 +237,21 @@ class BacklogOrdersTest implements SteppedShard.Disk {
       if (!result.isCompletedExceptionally()) {
         onDelivery(result.getNow(null).messages().get(0).getDelivery());
         return;
+      }
+    }
+  }
+
+  /** Reads as a repair does, and also asks for a message that the queue lacks. */
+  private void peekChosen(List<Long> positions) {
+    List<Long> chosen = Stream.concat(positions.stream(), Stream.of(MESSAGES + 1L)).toList();
+    long next = 1;
+    for (int request = 0; request < 20 && next > 0; request++) {
+      PeekOptions options = new PeekOptions(next, false, 500, 4_000, chosen);
+      CompletableFuture<PeekResult> result = client.requests().peek(QUEUE, options, 1 << 20);
+      settle();
+      if (!result.isCompletedExceptionally()) {
+        result.getNow(null).messages().forEach(one -> onDelivery(one.getDelivery()));
+        next = result.getNow(null).next();
       }
     }
   }

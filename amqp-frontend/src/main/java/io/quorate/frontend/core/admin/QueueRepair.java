@@ -301,15 +301,13 @@ public final class QueueRepair {
     }
   }
 
-  /** Chosen messages are read in runs of adjacent positions, so that no others are read. */
+  /** Chosen messages are asked for together, so that the leader gathers their reads. */
   private CompletableFuture<Part> read(Part part) {
-    int count = repair.isForAll() ? maxMessages : 1;
-    while (chosen.contains(part.end + count)) {
-      count++;
-    }
+    List<Long> wanted = List.copyOf(chosen.subSet(part.end, true, last, true));
+    int count = repair.isForAll() ? maxMessages : Math.max(1, wanted.size());
     int bodyBytes = repair.action() == Action.DELETE || repair.isPlan() ? 0 : Integer.MAX_VALUE;
     return broker
-        .peek(source.ref(), new PeekOptions(part.end, false, count, bodyBytes))
+        .peek(source.ref(), new PeekOptions(part.end, false, count, bodyBytes, wanted))
         .thenComposeAsync(
             page ->
                 part.add(page) && !repair.isForAll() && part.end <= last

@@ -20,6 +20,7 @@ import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -141,7 +142,17 @@ public final class Peeks {
     }
 
     private long next(QueueMessages messages, long from) {
-      return request.getBackwards() ? messages.lastUpTo(from) : messages.firstFrom(from);
+      List<Long> only = request.getOnlyPositionsList();
+      if (only.isEmpty()) {
+        return request.getBackwards() ? messages.lastUpTo(from) : messages.firstFrom(from);
+      }
+      int found = Collections.binarySearch(only, from);
+      for (int i = found < 0 ? -found - 1 : found; i < only.size(); i++) {
+        if (messages.has(only.get(i))) {
+          return only.get(i);
+        }
+      }
+      return -1;
     }
 
     /** As {@link MessageStore.PeekListener}. */
