@@ -57,3 +57,20 @@ test('a session says that it has ended because its node has restarted', async ({
   await page.reload()
   await expect(page.getByRole('alert')).toContainText('has restarted')
 })
+
+test('the login form comes also if Log out interrupts the look at the node', async ({ page, open }) => {
+  await open('queues')
+  let release
+  const released = new Promise((resolve) => (release = resolve))
+  await new Promise((held) => page.route('**/api/auth', async (route) => {
+    held()
+    await released
+    await route.continue()
+  }))
+
+  const interrupted = page.waitForEvent('requestfailed', (request) => request.url().endsWith('/api/auth'))
+  await button(page, 'Log out').click()
+  await interrupted
+  release()
+  await expect(page.getByLabel('Password')).toBeVisible()
+})

@@ -47,6 +47,7 @@ export async function attempt<T>(key: unknown[], signal: AbortSignal, load: (rea
   try {
     return { value: await load(reader(signal, missing), last?.value), at: Date.now(), missing: [...missing] }
   } catch (error) {
+    signal.throwIfAborted() // a request that the console has cancelled says nothing about the node
     return { missing: [], ...(isOutage(error) && last), error: error as Error }
   }
 }
