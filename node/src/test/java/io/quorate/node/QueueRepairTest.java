@@ -489,6 +489,8 @@ class QueueRepairTest {
     publish("lagging", "one");
     String notice = "queue 'lagging' in vhost '/' has fallen behind";
     await(() -> api.get("quorate/v1/cluster").get("notices").toString().contains(notice));
+    // The command asks another node, which can learn of the notice later.
+    await(() -> quorate.succeed("cluster status").contains(notice));
     assertThat(quorate.succeed("cluster status"))
         .contains(notice, "no queue takes its dead letters");
     assertThat(quorate.succeed("queue list --match lagging"))
