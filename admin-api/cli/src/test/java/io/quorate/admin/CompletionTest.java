@@ -31,7 +31,7 @@ class CompletionTest {
   void bashCompletesCommandsAndOptions() throws Exception {
     Path script = directory.resolve("quorate");
     Files.writeString(script, TestCluster.run(Map.of(), "completion", "bash").out());
-    assertThat(ask(script, "quorate", "queue", "p")).isEqualTo("pause peek purge");
+    assertThat(ask(script, "quorate", "queue", "p")).isEqualTo("pause peek problems purge");
     assertThat(ask(script, "quorate", "queue", "peek", "--fr")).isEqualTo("--from");
     assertThat(ask(script, "quorate", "queue", "list", "--output", "")).isEqualTo("table json");
   }
