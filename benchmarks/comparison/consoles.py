@@ -22,21 +22,28 @@ HEADERS = {
     "Accept-Encoding": "gzip, deflate",
 }
 
-# What the pages ask for, and every how many seconds: "useFigures" and "PagedTable" in admin-api/console.
+# What the pages ask for, and every how many seconds: the calls of "useRead", "useLoad" and "usePulse" in admin-api/console.
+PULSE = ("auth", 2)
 HISTORY = "lengths_age=600&lengths_incr=10&msg_rates_age=600&msg_rates_incr=10"
 OVERVIEW = [
+    PULSE,
     ("overview?" + HISTORY, 5),
     ("quorate/v1/cluster", 5),
     ("quorate/v1/queue-problems?busiest=true", 10),
 ]
 QUEUES = [
-    ("queues?columns=name,vhost,consumers,messages,messages_details,messages_ready,messages_ready_details,messages_unacknowledged,message_stats,state"
+    PULSE,
+    ("vhosts?columns=name", 60),
+    ("queues?filter=&columns=name,vhost,type,policy,operator_policy,problem,problem_severity,consumers,messages,messages_details,messages_ready,"
+     "messages_ready_details,messages_unacknowledged,message_stats,state,oldest_message_seconds"
      "&lengths_age=300&lengths_incr=30&page=1&page_size=100", 5),
 ]
 QUEUE = [
+    PULSE,
     ("queues/%2F/consoles?" + HISTORY, 5),
     ("consumers/%2F?queue=consoles", 5),
     ("queues/%2F/consoles/bindings", 15),
+    ("exchanges/%2F?columns=name,type,auto_delete", 15),
 ]
 PAGES = [OVERVIEW, QUEUES, QUEUE]
 
