@@ -207,6 +207,9 @@ public final class Cartographer {
             .distinct()
             .sorted()
             .toList();
+    if (!silent.isEmpty()) {
+      routes.replaceAll(MapRoute::withoutZero);
+    }
     return new FlowMap(places, routes, (int) hidden, silent);
   }
 

@@ -40,7 +40,8 @@ public record FlowMap(
    *     bridge} or {@code delivery}
    * @param keys the first 100 of its routing keys
    * @param keyCount how many routing keys it has
-   * @param perSecond null if nothing counts the messages on this way
+   * @param perSecond null if nothing counts the messages on this way, or if only a silent node may
+   *     have counted some
    */
   public record MapRoute(
       String from,
@@ -48,5 +49,13 @@ public record FlowMap(
       String kind,
       List<String> keys,
       int keyCount,
-      @Nullable Double perSecond) {}
+      @Nullable Double perSecond) {
+
+    /** That nothing takes a way is known only if all nodes have replied. */
+    MapRoute withoutZero() {
+      return perSecond == null || perSecond > 0
+          ? this
+          : new MapRoute(from, to, kind, keys, keyCount, null);
+    }
+  }
 }

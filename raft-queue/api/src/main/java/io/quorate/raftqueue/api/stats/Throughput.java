@@ -15,9 +15,7 @@ public final class Throughput {
   private long atBegin;
   private long beginNanos;
   private double perSecond;
-
-  /** Whether nothing was counted in the last five seconds of the last complete sample. */
-  private boolean hasEndedQuietly;
+  private double currentPerSecond;
 
   public Throughput(long nanoTime) {
     this.beginNanos = nanoTime;
@@ -25,7 +23,7 @@ public final class Throughput {
 
   public void add(long count, long nanoTime) {
     if (nanoTime - beginNanos >= SAMPLE_NANOS) {
-      endSample(nanoTime);
+      endSample(count, nanoTime);
     }
     total += count;
   }
@@ -43,12 +41,16 @@ public final class Throughput {
     addEarlier(other.total - recent);
   }
 
-  private void endSample(long nanoTime) {
-    perSecond =
-        (total - atBegin)
-            * (double) TimeUnit.SECONDS.toNanos(1)
-            / Math.max(1, nanoTime - beginNanos);
-    hasEndedQuietly = nanoTime - beginNanos >= 2 * SAMPLE_NANOS;
+  /**
+   * @param next the count that ends the sample; 0 for a reading
+   */
+  private void endSample(long next, long nanoTime) {
+    long nanos = nanoTime - beginNanos;
+    long counted = total - atBegin;
+    // A long sample ends with a pause, so only what follows the pause shows that the traffic lasts.
+    long lasting = nanos < 2 * SAMPLE_NANOS ? counted : Math.min(counted, next);
+    perSecond = counted * (double) TimeUnit.SECONDS.toNanos(1) / nanos;
+    currentPerSecond = lasting * (double) TimeUnit.SECONDS.toNanos(1) / nanos;
     atBegin = total;
     beginNanos = nanoTime;
   }
@@ -66,6 +68,6 @@ public final class Throughput {
   /** As {@link #perSecond}, but what has ended has no rate, however late somebody reads it. */
   public double currentPerSecond(long nanoTime) {
     add(0, nanoTime);
-    return hasEndedQuietly ? 0 : perSecond;
+    return currentPerSecond;
   }
 }

@@ -59,6 +59,23 @@ class TrafficByClientTest {
   }
 
   @Test
+  void aSlowPublisherHasARateAtTheFirstLookAndAnOldBurstAddsNothingToIt() {
+    ClientTraffic traffic = node.open(client("a", 1));
+    for (int i = 0; i < 4_000; i++) {
+      traffic.onPublished("bursting", queue(7), 0);
+    }
+    traffic.onPublished("slow", queue(7), 0);
+    traffic.onPublished("bursting", queue(7), 20 * SECOND);
+    traffic.onPublished("slow", queue(7), 20 * SECOND);
+
+    assertThat(node.readHops(any -> true, 21 * SECOND))
+        .containsOnly(
+            entry(new Hop("slow", 7, null, false), 0.05),
+            entry(new Hop("bursting", 7, null, false), 0.05));
+    assertThat(node.readHops(any -> true, 60 * SECOND).values()).containsOnly(0.0);
+  }
+
+  @Test
   void eachHopHasTheMessagesThatTakeIt() {
     ClientTraffic traffic = node.open(client("a", 1));
     List<QueueRef> throughNotify =
