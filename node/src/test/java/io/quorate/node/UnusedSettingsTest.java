@@ -145,7 +145,8 @@ class UnusedSettingsTest extends ThreeNodeFixture {
             "x-delayed-retry-jitter: every pause is as long as delayed-retry-max",
             "x-delayed-retry-min: delayed-retry-max is lower",
             "x-delayed-retry-multiplier: every pause is as long as delayed-retry-max",
-            "x-delayed-retry-type: the virtual host counts all requeues (retry-counts), so it acts as 'all'");
+            "x-delayed-retry-type: the virtual host counts all requeues (retry-counts), so it acts"
+                + " as 'all'");
     assertThat(unusedOf(Map.of("x-delayed-retry-multiplier", 2)))
         .containsExactly("x-delayed-retry-multiplier: the queue has no delayed-retry-type");
   }
@@ -280,7 +281,8 @@ class UnusedSettingsTest extends ThreeNodeFixture {
     assertThat(quorate.succeed("queue show full.classic"))
         .contains(
             "Setting: max-length=3 (argument)",
-            "Unused: max-length=10 (policy 'full') is overridden, because the argument x-max-length has a lower limit",
+            "Unused: max-length=10 (policy 'full') is overridden, because the argument x-max-length"
+                + " has a lower limit",
             "Setting: overflow=reject-publish (argument)");
     assertThat(channel.basicGet("full.quorum", true).getBody()).containsExactly(3);
     assertThat(api.get("queues/%2F/full.quorum").get("settings").toString().replace('"', '`'))
@@ -288,6 +290,37 @@ class UnusedSettingsTest extends ThreeNodeFixture {
             "{`key`:`delivery-limit`,`value`:20,`origin`:`queue_type`,`state`:`applies`}",
             "{`key`:`overflow`,`value`:`drop-head`,`origin`:`policy`,`policy`:`full`,`state`:`applies`}",
             "`state`:`overridden`,`reason`:`policy 'full' comes first in a quorum queue`");
+  }
+
+  @Test
+  void aUserWhoMayNotListPoliciesLearnsOnlyWhatAQueueGetsFromThem() throws Exception {
+    api.succeed(
+        "PUT",
+        "users/clerk",
+        "{'password_hash':'%s','tags':'monitoring'}".formatted(ApiCalls.quickHash("x")));
+    api.succeed("PUT", "permissions/%2F/clerk", "{'configure':'','write':'','read':''}");
+    ApiCalls clerk = new ApiCalls(nodes.api(1), "clerk:x");
+    channel.queueDeclare("veiled.jobs", true, false, false, Map.of());
+    channel.exchangeDeclare("veiled.in", "direct", true);
+    setPolicy("own ^veiled max-length=777 message-ttl=60000 --apply-to all");
+    setPolicy("misfit ^veiled.jobs max-age=7D --priority 9");
+    api.succeed(
+        "PUT",
+        "operator-policies/%2F/cap",
+        "{'pattern':'^veiled','apply-to':'queues','definition':{'max-length':555}}");
+    String settings = "queues/%2F/veiled.jobs?columns=settings,settings_without_effect";
+    String matches = "quorate/v1/policies/%2F/matches?name=trial&pattern=%5Eveiled";
+
+    assertThat(api.get(settings).toString()).contains("555", "60000", "777", "misfit");
+    assertThat(clerk.get(settings).toString())
+        .contains("555", "60000")
+        .doesNotContain("777", "misfit");
+    assertThat(api.get(matches).toString()).contains("'own'", "\"queue_count\":0");
+    assertThat(clerk.get(matches).toString())
+        .contains("\"queues\":[\"veiled.jobs\"]", "\"passed_over\":[]", "\"ties\":[]");
+    assertThat(api.get("exchanges/%2F/veiled.in").has("policy")).isTrue();
+    assertThat(clerk.get("exchanges/%2F/veiled.in").has("policy")).isFalse();
+    channel.queueDelete("veiled.jobs"); // the doctor names only so many settings
   }
 
   @Test
@@ -303,7 +336,8 @@ class UnusedSettingsTest extends ThreeNodeFixture {
         "the policy has no effect in queue 'reach.held', because policy 'holder' comes first";
     String skipped = "max-length has no effect in queue 'reach.stream', because streams lack it";
     String tie =
-        "policy 'twin' has the same priority and also matches queue 'reach.tied', so 'new' applies only because its name sorts first";
+        "policy 'twin' has the same priority and also matches queue 'reach.tied', so 'new' applies"
+            + " only because its name sorts first";
 
     JsonObject reach =
         api.get(
@@ -352,7 +386,8 @@ class UnusedSettingsTest extends ThreeNodeFixture {
     assertThat(
             setPolicy("early ^none ha-mode=all dead-letter-routing-key=k history-stream=h --plan"))
         .contains(
-            "dead-letter-routing-key has no effect in a queue without arguments, because the queue has no dead-letter-exchange",
+            "dead-letter-routing-key has no effect in a queue without arguments, because the queue"
+                + " has no dead-letter-exchange",
             "because it only tunes RabbitMQ",
             "because there is no stream 'h'");
     assertThat(

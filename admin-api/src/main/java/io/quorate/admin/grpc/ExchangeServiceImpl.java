@@ -26,7 +26,6 @@ import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.InternalQueues;
-import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -91,15 +90,17 @@ final class ExchangeServiceImpl implements Methods.Service {
           ListExchangesResponse.Builder response = ListExchangesResponse.newBuilder();
           vhosts.stream()
               .flatMap(vhost -> catalog.listedExchanges(vhost).stream())
-              .forEach(one -> response.addExchanges(toMessage(one, catalog.policy(one))));
+              .forEach(
+                  one ->
+                      response.addExchanges(
+                          toMessage(one, services.policies().nameOf(call.user(), one))));
           return response.build();
         });
   }
 
-  private static Exchange.Builder toMessage(
-      ExchangeDefinition exchange, @Nullable PolicyDefinition policy) {
+  private static Exchange.Builder toMessage(ExchangeDefinition exchange, @Nullable String policy) {
     return Protos.fill(exchange, Exchange.newBuilder(), "policy")
-        .setPolicy(policy == null ? "" : policy.name());
+        .setPolicy(policy == null ? "" : policy);
   }
 
   private CompletableFuture<DeclareExchangeResponse> declareExchange(

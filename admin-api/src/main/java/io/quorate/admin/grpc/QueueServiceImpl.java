@@ -300,7 +300,7 @@ final class QueueServiceImpl implements Methods.Service {
           if (view.hasLeader()) {
             shown.setLeader(view.getLeader());
           }
-          EffectiveSettings settings = new EffectiveSettings(broker.catalog());
+          EffectiveSettings settings = services.policies().settingsFor(call.user());
           for (ExplainedSetting one : settings.of(queue, broker.defaultConsumerTimeoutMs())) {
             Protos.fill(one, shown.addSettingsBuilder());
           }

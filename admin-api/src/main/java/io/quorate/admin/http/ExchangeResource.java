@@ -8,7 +8,6 @@ import io.quorate.admin.service.trash.Undo;
 import io.quorate.admin.v1.UndoOffer;
 import io.quorate.raftqueue.api.catalog.DefinitionName;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
-import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.List;
 import java.util.Map;
@@ -136,7 +135,6 @@ final class ExchangeResource implements Routes.Resource {
 
   private ExchangeView describe(
       Call call, ExchangeDefinition one, Map<String, QueueStats.Traffic> traffic) {
-    PolicyDefinition policy = call.catalog().policy(one);
     return new ExchangeView(
         one.name(),
         one.vhost(),
@@ -145,7 +143,7 @@ final class ExchangeResource implements Routes.Resource {
         one.autoDelete(),
         one.internal(),
         one.arguments(),
-        policy == null ? null : policy.name(),
+        call.services().policies().nameOf(call.user(), one),
         null,
         traffic.isEmpty() ? null : Traffic.describe(traffic),
         null,

@@ -105,7 +105,7 @@ final class PreviewResource implements Routes.Resource {
             appliesTo,
             priority(call),
             keys);
-    return call.services().policies().reachOf(policy).summary();
+    return call.services().policies().preview(call.user(), policy);
   }
 
   private static int priority(Call call) {

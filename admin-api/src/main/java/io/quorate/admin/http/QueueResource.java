@@ -273,7 +273,7 @@ record QueueResource(Services services, History history, BulkyCalls lists)
     CompletableFuture<FlowFields> flows =
         FlowFields.of(call, queue.vhost(), all -> all.ofQueue(queue), "incoming", "deliveries");
     EffectiveSettings effective =
-        call.wants("settings") ? new EffectiveSettings(call.catalog()) : null;
+        call.wants("settings") ? services.policies().settingsFor(call.user()) : null;
     List<ExplainedSetting> settings =
         effective == null
             ? List.of()

@@ -7,9 +7,11 @@ import io.quorate.admin.definitions.Slips;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.problems.EffectiveSettings;
 import io.quorate.raftqueue.api.problems.PolicyReach;
 import io.quorate.raftqueue.api.problems.Slip;
 import io.quorate.raftqueue.api.rights.AnswerPendingException;
@@ -54,6 +56,24 @@ public final class PolicyChanges {
   /** Where a policy with a valid pattern applies, or would if it were set. */
   public PolicyReach reachOf(PolicyDefinition policy) {
     return new PolicyReach(broker.catalog(), policy);
+  }
+
+  /** As {@link #reachOf}, as far as a user may know of the other policies. */
+  public PolicyReach.Summary preview(UserDefinition user, PolicyDefinition policy) {
+    return Right.seesPolicies(user)
+        ? reachOf(policy).summary()
+        : PolicyReach.alone(broker.catalog(), policy);
+  }
+
+  /** The name of an exchange's policy; null without one, or if the user may not know it. */
+  public @Nullable String nameOf(UserDefinition user, ExchangeDefinition exchange) {
+    PolicyDefinition policy = Right.seesPolicies(user) ? broker.catalog().policy(exchange) : null;
+    return policy == null ? null : policy.name();
+  }
+
+  /** Explains the settings of queues, as far as a user may know of their policies. */
+  public EffectiveSettings settingsFor(UserDefinition user) {
+    return new EffectiveSettings(broker.catalog(), Right.seesPolicies(user));
   }
 
   /** What the author of a policy that {@link #put} has accepted should know about it. */

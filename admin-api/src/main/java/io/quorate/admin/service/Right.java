@@ -44,6 +44,11 @@ public enum Right {
     return user.permissions().containsKey(vhost) || MONITORING.isOf(user);
   }
 
+  /** Whether a user may know more of policies than what each queue gets from them. */
+  public static boolean seesPolicies(UserDefinition user) {
+    return POLICYMAKER.isOf(user);
+  }
+
   /** Whether a user may see the open connections of a user, and what they do. */
   public static boolean seesClientsOf(UserDefinition user, String owner) {
     return owner.equals(user.name()) || MONITORING.isOf(user);

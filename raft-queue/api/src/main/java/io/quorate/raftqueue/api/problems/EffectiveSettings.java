@@ -3,6 +3,7 @@ package io.quorate.raftqueue.api.problems;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.PolicyChoice;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueType;
@@ -35,13 +36,23 @@ public final class EffectiveSettings {
   private record Place(String vhost, QueueType type) {}
 
   private final Catalog catalog;
+  private final boolean tellsAll;
   private final Map<String, List<PolicyDefinition>> policiesByVhost;
 
   /** Chooses among the policies that pass over a type of queue; empty if there are none. */
   private final Map<Place, Optional<PolicyChoice>> misfits = new HashMap<>();
 
   public EffectiveSettings(Catalog catalog) {
+    this(catalog, true);
+  }
+
+  /**
+   * @param tellsAll false leaves out what only the list of policies has: the policies that pass
+   *     over a queue, and the values that are not in its effective policy
+   */
+  public EffectiveSettings(Catalog catalog, boolean tellsAll) {
     this.catalog = catalog;
+    this.tellsAll = tellsAll;
     this.policiesByVhost =
         catalog.policies().stream().collect(Collectors.groupingBy(PolicyDefinition::vhost));
   }
@@ -82,13 +93,22 @@ public final class EffectiveSettings {
   private List<Entry> entries(QueueDefinition queue, SettingExplanation explanation) {
     List<Entry> found = new ArrayList<>(explanation.ofArguments());
     for (boolean isOperator : new boolean[] {false, true}) {
-      found.addAll(explanation.ofPolicy(isOperator));
-      PolicyDefinition misfit = misfitOf(queue, isOperator);
+      explanation.ofPolicy(isOperator).stream()
+          .filter(one -> tellsAll || isInEffectivePolicy(queue, one.setting()))
+          .forEach(found::add);
+      PolicyDefinition misfit = tellsAll ? misfitOf(queue, isOperator) : null;
       if (misfit != null) {
         found.addAll(ofMisfit(misfit, queue.queueType()));
       }
     }
     return found;
+  }
+
+  private boolean isInEffectivePolicy(QueueDefinition queue, ExplainedSetting setting) {
+    Map<String, Object> effective =
+        QueueArgument.effectivePolicy(catalog.policy(queue, false), catalog.policy(queue, true));
+    return setting.state().equals(ExplainedSetting.APPLIES)
+        || Objects.equals(effective.get(setting.key()), setting.value());
   }
 
   /** The policy that the queue would have, but for a key that its type lacks. */

@@ -86,9 +86,17 @@ public final class PolicyReach {
    * @param policy with a valid pattern. Of its settings, only the keys decide where it applies
    */
   public PolicyReach(Catalog catalog, PolicyDefinition policy) {
+    this(catalog, policy, catalog.policiesAfter(List.of(new CatalogChange.PutPolicy(policy))));
+  }
+
+  /** Where a policy would apply if there were no other, which tells nothing of the stored ones. */
+  public static Summary alone(Catalog catalog, PolicyDefinition policy) {
+    return new PolicyReach(catalog, policy, catalog.choiceAmong(List.of(policy))).summary();
+  }
+
+  private PolicyReach(Catalog catalog, PolicyDefinition policy, PolicyChoice choice) {
     this.catalog = catalog;
     this.policy = policy;
-    PolicyChoice choice = catalog.policiesAfter(List.of(new CatalogChange.PutPolicy(policy)));
     PolicyDefinition forAllTypes = policy.withSettings(Map.of());
     List<QueueDefinition> matched = catalog.queuesOf(forAllTypes);
     this.matchesQueues = !matched.isEmpty();
