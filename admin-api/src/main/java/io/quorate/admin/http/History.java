@@ -154,7 +154,11 @@ final class History {
     shards.forEach((shard, found) -> ofShards.put(shard, found.getOrDefault(0L, QueueStats.EMPTY)));
     Map<String, Long> figures = new HashMap<>(count(messages));
     totals(broker.catalog(), ofShards)
-        .ifPresent(all -> figures.putAll(lengths(all.ready(), all.unacked(), all.messages())));
+        .ifPresent(
+            all -> {
+              figures.putAll(lengths(all.ready(), all.unacked(), all.messages()));
+              figures.put(QueueTotals.BACKLOG, QueueTotals.of(all).backlog().total());
+            });
     cluster.add(second, figures);
   }
 

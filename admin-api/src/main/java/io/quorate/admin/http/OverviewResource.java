@@ -194,9 +194,14 @@ record OverviewResource(Services services, LocalNode node, History history)
   private Map<String, Object> lengths(Call call, QueueTotals totals, @Nullable Series series) {
     Map<String, QueueStats.Traffic> lengths =
         Map.of(
-            "messages", totals.ready().plus(totals.unacked()),
-            "messages_ready", totals.ready(),
-            "messages_unacknowledged", totals.unacked());
+            "messages",
+            totals.ready().plus(totals.unacked()),
+            "messages_ready",
+            totals.ready(),
+            "messages_unacknowledged",
+            totals.unacked(),
+            QueueTotals.BACKLOG,
+            totals.backlog());
     Samples samples = Samples.of(call, "lengths");
     if (!seesAll(call)) {
       return MessageStats.describe(lengths, samples, null);

@@ -52,7 +52,12 @@ final class Schemas {
             "Page", of(Listing.Page.class),
             "MessageStats", counts(Stream.concat(events, Stream.of(Traffic.DELIVER_GET))),
             "QueueTotals",
-                counts(Stream.of("messages", "messages_ready", "messages_unacknowledged"))));
+                counts(
+                    Stream.of(
+                        "messages",
+                        "messages_ready",
+                        "messages_unacknowledged",
+                        QueueTotals.BACKLOG))));
   }
 
   static JsonObject of(Endpoint.Schema reply) {

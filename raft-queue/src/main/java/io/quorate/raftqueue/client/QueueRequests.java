@@ -153,7 +153,8 @@ public final class QueueRequests {
         stats.getIdleMs(),
         stats.getRefusing(),
         stats.hasDetails() ? details(stats) : null,
-        stats.getAtUnackedLimit());
+        stats.getAtUnackedLimit(),
+        stats.getReadyInStreams());
   }
 
   private static QueueDetails details(StatsReply stats) {

@@ -44,15 +44,21 @@ final class ShardStatistics {
         queues.add(queue);
       }
     }
+    long inStreams = 0;
     long unacked = 0;
     int consumers = 0;
     for (QueueLeader queue : queues) {
       ready += queue.readyCount();
+      inStreams += context.definitions().isStream(queue.id()) ? queue.readyCount() : 0;
       unacked += queue.statistics().unackedCount();
       consumers += queue.consumers().count();
     }
     StatsReply.Builder totals =
-        StatsReply.newBuilder().setReady(ready).setUnacked(unacked).setConsumers(consumers);
+        StatsReply.newBuilder()
+            .setReady(ready)
+            .setReadyInStreams(inStreams)
+            .setUnacked(unacked)
+            .setConsumers(consumers);
     if (busiest > 0) {
       context.state().index().longestFirst().stream()
           .filter(queue -> leaders.awake(queue.id()) == null)

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param details null in the reply to a change, and in totals
  * @param isAtUnackedLimit whether messages wait because the shard has no memory for more
  *     unacknowledged ones
+ * @param readyInStreams in totals, the part of {@code ready} that is in streams
  */
 public record QueueStats(
     long ready,
@@ -36,7 +37,8 @@ public record QueueStats(
     long idleMs,
     boolean refusing,
     @Nullable QueueDetails details,
-    boolean isAtUnackedLimit) {
+    boolean isAtUnackedLimit,
+    long readyInStreams) {
 
   /** Of a queue that stops no consumer. */
   public QueueStats(
@@ -71,7 +73,8 @@ public record QueueStats(
         idleMs,
         refusing,
         details,
-        false);
+        false,
+        0);
   }
 
   /** Without traffic. */
@@ -175,7 +178,16 @@ public record QueueStats(
         all.stream().mapToInt(QueueStats::consumers).sum(),
         0,
         0,
-        Dropped.NONE);
+        Dropped.NONE,
+        Traffic.NONE,
+        Traffic.NONE,
+        Traffic.NONE,
+        0,
+        0,
+        false,
+        null,
+        false,
+        all.stream().mapToLong(QueueStats::readyInStreams).sum());
   }
 
   /** How many more messages are ready after a second. */

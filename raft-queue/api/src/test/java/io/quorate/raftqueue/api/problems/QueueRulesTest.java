@@ -99,7 +99,8 @@ class QueueRulesTest {
               idleMs,
               false,
               details,
-              isAtUnackedLimit);
+              isAtUnackedLimit,
+              0);
       return new QueueRules(
               stats,
               QueueSettings.of(arguments, Map.of(), operator),
@@ -127,7 +128,8 @@ class QueueRulesTest {
         .containsExactly(Kind.LATE);
     assertThat(queue.text())
         .startsWith(
-            "Due messages are at least 84 s late, although a consumer has room: 500,000 messages wait.");
+            "Due messages are at least 84 s late, although a consumer has room: 500,000 messages"
+                + " wait.");
   }
 
   @Test
