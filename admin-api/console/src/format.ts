@@ -37,6 +37,11 @@ export function moment(seconds: number) {
 /** "1 queue", "2 queues". */
 export const plural = (n: number, one: string, many = one + 's') => `${count(n)} ${n === 1 ? one : many}`
 
+export const capitalize = (text: string) => text.charAt(0).toUpperCase() + text.slice(1)
+
+/** Makes a sentence of a node's clause. The key of a setting keeps its spelling at the beginning. */
+export const sentence = (clause: string) => (/^\S+ has no effect/.test(clause) ? clause : capitalize(clause)).replace(/\.?$/, '.')
+
 // ---- settings of policies and arguments of queues, as lines of KEY = VALUE
 
 /** Their values are texts, even if they look like numbers. The command line has the same rules in TypedValues. */
@@ -54,10 +59,15 @@ export const settingText = (value: unknown) => (typeof value === 'string' ? valu
 const lineOf = (key: string, value: unknown) => (typeof value === 'string' && !isText(key, value) && fromJson(key, value) !== value ? JSON.stringify(value) : settingText(value))
 
 /** A value with several lines goes on in lines that begin with a space. */
-export const settingLines = (settings: Record<string, unknown>) =>
-  Object.entries(settings).map(([key, value]) => `${key} = ${lineOf(key, value).replaceAll('\n', '\n  ')}`).join('\n')
+const entryOf = (key: string, value: unknown) => `${key} = ${lineOf(key, value).replaceAll('\n', '\n  ')}`
 
-export function parseSettings(lines: string) {
+export const settingLines = (settings: Record<string, unknown>) => Object.entries(settings).map(([key, value]) => entryOf(key, value)).join('\n')
+
+/** A text area has only one kind of line end, and empty lines may follow a setting. */
+const asShown = (line: string) => line.replace(/\r\n?/g, '\n').replace(/\n+$/, '')
+
+/** @param stored the settings that the lines were made of. Reading trims a value, so one whose line is untouched is taken from here. */
+export function parseSettings(lines: string, stored: Record<string, unknown> = {}) {
   const settings: Record<string, unknown> = {}
   for (const line of lines.split(/\n(?!\s)/).filter((one) => one.trim())) {
     const [, key, value] = /^([^=\s]+)\s*=(.*)$/s.exec(line.trim()) ?? []
@@ -65,7 +75,8 @@ export function parseSettings(lines: string) {
       throw new Error(`Invalid setting: expected KEY = VALUE, got ${line.trim()}. Further lines of a value begin with a space.`)
     }
     const text = value.trim().replace(/\n\s+/g, '\n')
-    settings[key] = isText(key, text) ? text : fromJson(key, text)
+    const isUntouched = Object.hasOwn(stored, key) && asShown(line) === asShown(entryOf(key, stored[key]))
+    settings[key] = isUntouched ? stored[key] : isText(key, text) ? text : fromJson(key, text)
   }
   return settings
 }

@@ -1,20 +1,11 @@
-import { api, button, expect, test } from './fixtures.js'
+import { api, button, dialog, expect, field, row, submit, test } from './fixtures.js'
 
 const ALL = { configure: '.*', write: '.*', read: '.*' }
-
-const dialog = (page) => page.getByRole('dialog')
-const field = (page, name) => dialog(page).getByLabel(name, { exact: true })
-const row = (page, table, name) => page.getByRole('table', { name: table }).getByRole('row', { name })
 
 async function fill(page, values) {
   for (const [name, value] of Object.entries(values)) {
     await field(page, name).fill(value)
   }
-}
-
-async function submit(page, name) {
-  await button(dialog(page), name).click()
-  await dialog(page).waitFor({ state: 'detached' })
 }
 
 async function expectRefusal(page, name, cause) {

@@ -1,19 +1,11 @@
-import { HOME, api, button, cluster, expect, logIn, test } from './fixtures.js'
+import { HOME, api, button, cluster, dialog, expect, field, logIn, row, submit, test } from './fixtures.js'
 
-const dialog = (page) => page.getByRole('dialog')
-const field = (within, name) => within.getByLabel(name, { exact: true })
-const end = (page, name) => page.getByRole('group', { name })
-const row = (page, table, name) => page.getByRole('table', { name: table }).getByRole('row', { name })
-
-async function submit(page, name) {
-  await button(dialog(page), name).click()
-  await dialog(page).waitFor({ state: 'detached' })
-}
+const queueAt = (page, end) => page.getByRole('group', { name: end }).getByLabel('Queue', { exact: true })
 
 async function fillShovel(page, name, from, to) {
   await field(page, 'Name').fill(name)
-  await field(end(page, 'Source'), 'Queue').fill(from)
-  await field(end(page, 'Destination'), 'Queue').fill(to)
+  await queueAt(page, 'Source').fill(from)
+  await queueAt(page, 'Destination').fill(to)
 }
 
 async function fillQueue(channel, queue, messages) {
@@ -94,7 +86,7 @@ test('an edit of a shovel keeps its hidden password and the keys without a field
   await page.keyboard.press('Escape')
 
   await button(page, 'Edit … far').click()
-  await field(end(page, 'Source'), 'Queue').fill('leaving')
+  await queueAt(page, 'Source').fill('leaving')
   await field(page, 'Take from').selectOption('shop')
   await button(dialog(page), 'Save').click()
   await expect(dialog(page).getByRole('alert')).toContainText('write it again')

@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs'
-import { api, button, expect, test } from './fixtures.js'
+import { api, button, dialog, expect, test } from './fixtures.js'
 
-const dialog = (page) => page.getByRole('dialog')
 const offers = (page) => dialog(page).getByRole('button', { name: /^Import/ })
 const queueNames = async (vhost) => (await api('GET', `queues/${encodeURIComponent(vhost)}?columns=name`)).map((one) => one.name)
 

@@ -24,6 +24,25 @@ export async function logIn(page, user = 'guest', password = 'guest') {
 
 export const button = (within, name, exact = true) => within.getByRole('button', { name, exact })
 
+export const dialog = (page) => page.getByRole('dialog')
+
+/** A field of the dialog that is open. */
+export const field = (page, name) => dialog(page).getByLabel(name, { exact: true })
+
+export const row = (page, table, name) => page.getByRole('table', { name: table, exact: true }).getByRole('row', { name })
+
+/** The tile of a figure. */
+export const tile = (page, name) => page.locator('.figure').filter({ has: page.getByRole('term').filter({ hasText: new RegExp(`^${name}$`) }) })
+
+/** Sends the form of a dialog, and waits until that has closed. */
+export async function submit(page, name) {
+  await button(dialog(page), name).click()
+  await dialog(page).waitFor({ state: 'detached' })
+}
+
+/** Changes the replies of a route on their way to the page. */
+export const amend = (page, route, change) => page.route(route, async (request) => request.fulfill({ json: change(await (await request.fetch()).json()) }))
+
 export const test = base.extend({
   // eslint-disable-next-line no-empty-pattern -- Playwright reads the needs of a fixture from this pattern.
   baseURL: async ({}, use) => use((await cluster.node(HOME)).api),
@@ -35,6 +54,7 @@ export const test = base.extend({
     page.on('console', (line) => /Content Security Policy/.test(line.text()) && problems.push(line.text()))
     page.on('request', (request) => /^https?:\/\/(?!127\.)/.test(request.url()) && problems.push(request.url()))
     await use(page)
+    await page.unrouteAll({ behavior: 'ignoreErrors' })
     await cluster.heal()
     expect(problems).toEqual([])
   },

@@ -50,3 +50,26 @@ test('a list of 5,000 queues has and asks for only the rows in sight, and Back r
   await page.getByRole('searchbox').fill('many.4999')
   await expect(queueLink(page, 'many.4999')).toBeInViewport()
 })
+
+test('the map shows a part of 5,000 queues, and the way to the rest', async ({ page, open, check }) => {
+  const queues = names('many.', 5000)
+  await declare(queues)
+  await api('POST', 'definitions/%2F', {
+    exchanges: [{ name: 'regions', type: 'topic', durable: true }],
+    bindings: queues.map((name) => ({ source: 'regions', destination: name, destination_type: 'queue', routing_key: name })),
+  })
+  const boxes = page.locator('svg.map .name')
+  await open('map')
+  await expect(page.getByText('The busiest parts are shown.')).toBeVisible()
+  await expect(boxes.filter({ hasText: 'many.' }), 'one exchange does not fill the map').toHaveCount(12)
+  await check('map-large')
+
+  await page.getByLabel('Around the queue').fill('many.4321')
+  await page.keyboard.press('Enter')
+  await expect(page.getByRole('heading', { name: 'Map around many.4321' })).toBeVisible()
+  await expect(page.getByRole('link', { name: /more around regions$/ })).toBeVisible()
+  await expect(boxes, 'the siblings are left out').toHaveCount(2)
+  await check('map-neighbourhood')
+  await page.locator('svg.map .centre a').first().press('Enter')
+  await expect(page.getByRole('heading', { name: 'many.4321', exact: true })).toBeVisible()
+})

@@ -1,6 +1,6 @@
 // The messages of a queue: reading, searching, publishing and repairs.
 import { readFileSync } from 'node:fs'
-import { api, button, cluster, expect, test } from './fixtures.js'
+import { amend, api, button, cluster, expect, test } from './fixtures.js'
 
 const inPath = encodeURIComponent
 const bodies = (page) => page.locator('summary code')
@@ -42,6 +42,61 @@ test('numbers in headers keep their digits, and a double click publishes once', 
   await expect(text(page, '1 match in 1 message')).toBeVisible()
   await page.locator('summary').click()
   await expect(page.getByText('"order_id":1234567890123456789')).toContainText('"factor":1.0')
+})
+
+test('a header of 19 digits from a client is shown and found', async ({ page, open, connect }) => {
+  const channel = await connect()
+  await channel.assertQueue('ids')
+  // JavaScript would round both to the same number.
+  for (const id of [1234567890123456789n, 1234567890123456790n]) {
+    channel.sendToQueue('ids', Buffer.from('order'), { headers: { order_id: { '!': 'int64', value: id } } })
+  }
+  await channel.waitForConfirms()
+  await open('queues/%2F/ids/messages')
+  await search(page, '1234567890123456789')
+  await expect(text(page, '1 match in 2 messages')).toBeVisible()
+  await page.locator('summary').click()
+  await expect(page.getByText('"order_id":1234567890123456789')).toBeVisible()
+})
+
+test('a trial repeats no search, and a repeated search can be stopped', async ({ page, open, connect }) => {
+  await fill(await connect(), 'haystack', ['{"needle": 1}', ...Array(1200).fill('hay')])
+  await page.clock.install()
+  await open('queues/%2F/haystack/messages')
+  await search(page, 'needle')
+  await expect(text(page, '1 match in 1,201 messages')).toBeVisible()
+  let searches = 0
+  let release
+  const held = new Promise((resolve) => (release = resolve))
+  await page.route(/messages\?.*search=needle/, async (route) => {
+    searches++
+    await (route.request().url().includes('position=') && held)
+    await route.continue()
+  })
+
+  await page.locator('summary').click()
+  await button(page, 'Transform').click()
+  await page.getByLabel('Steps').fill('set body.from = routing_key')
+  await button(page, 'Try').click()
+  await expect(page.getByText('"from": "haystack"')).toBeVisible()
+  await page.clock.runFor(2000)
+  await page.evaluate(() => fetch('/api/auth')) // a search would have begun before this reply
+  expect(searches).toBe(0)
+
+  await button(page, 'Read again').click()
+  await button(page, 'Stop').click()
+  release()
+  await expect(text(page, '1 match in the first 1,000 of 1,201 messages')).toBeVisible()
+  await expect(button(page, 'Stop')).toHaveCount(0)
+})
+
+test('the reply of a node that cannot search has no matches', async ({ page, open, connect }) => {
+  await fill(await connect(), 'unsearched', ['needle'])
+  await amend(page, /messages\?.*search=needle/, ({ messages }) => ({ messages }))
+  await open('queues/%2F/unsearched/messages')
+  await search(page, 'needle')
+  await expect(page.getByRole('alert')).toContainText('cannot search')
+  await expect(bodies(page)).toHaveCount(0)
 })
 
 test('numbers in arguments keep their digits', async ({ page, open }) => {

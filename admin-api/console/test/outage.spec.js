@@ -1,5 +1,5 @@
 // What the console shows while its node, or the leader of a queue, does not reply.
-import { HOME, api, button, cluster, expect, logIn, test } from './fixtures.js'
+import { HOME, amend, api, button, cluster, expect, logIn, row, test, tile } from './fixtures.js'
 
 const OTHERS = [1, 2, 3].filter((node) => node !== HOME)
 
@@ -63,6 +63,52 @@ test('a killed node gets one statement, and Log out works without it', async ({ 
   expect(await page.context().cookies(baseURL)).toEqual([])
   await expect.poll(whoami).toBe(401)
   await open('overview')
+})
+
+test('the figures of a queue that is down are unknown, and not 0', async ({ page, open }) => {
+  await api('PUT', 'queues/%2F/lost', { durable: true })
+  // Each of three nodes has every shard, so a queue stays down only without a majority, and then no node lists it.
+  const down = (queue) => ({ ...Object.fromEntries(Object.entries(queue).filter(([name]) => !/^(message|consumer|memory|dropped)/.test(name))), state: 'down' })
+  await amend(page, /\/api\/queues\?/, (list) => ({ ...list, items: list.items.map(down) }))
+  await amend(page, /\/api\/queues\/%2F\/lost\?/, down)
+
+  await open('queues?filter=lost')
+  await expect(row(page, 'Queues', 'lost').getByRole('cell', { name: 'unknown', exact: true })).toHaveCount(5)
+  await open('queues/%2F/lost')
+  for (const name of ['Ready', 'Unacknowledged', 'In', 'Out', 'Consumers', 'Size']) {
+    await expect(tile(page, name)).toHaveText(name + 'unknown')
+  }
+})
+
+test('while a node is down, the pages name it, and the map has no rate of 0', async ({ page, open, connect, check }) => {
+  const incomplete = page.getByText('This page is incomplete, because there was no reply from node 3.')
+  const channel = await connect({ name: '<b>billing' })
+  await channel.assertExchange('<i>orders', 'fanout')
+  await channel.assertQueue('kept')
+  await channel.bindQueue('kept', '<i>orders', '')
+  const arrow = row(page, 'Routes', /^exchange <i>orders queue kept/)
+  await open('map?vhost=%2F')
+  await expect(arrow).toContainText('0/s')
+
+  await cluster.kill(3)
+  await open('connections')
+  await expect(incomplete).toBeVisible()
+  await page.getByRole('link', { name: '<b>billing' }).press('Enter')
+  await expect(page.getByRole('table', { name: 'Channels' })).toBeVisible()
+  await check('outage-connection')
+
+  await open('queues?filter=kept')
+  await expect(row(page, 'Queues', 'kept').getByRole('cell', { name: '0', exact: true })).toHaveCount(3)
+  await check('outage-queues')
+
+  await open('exchanges?filter=orders')
+  await expect(page.getByRole('link', { name: '<i>orders' })).toBeVisible()
+  await check('outage-exchanges')
+
+  await open('map?vhost=%2F')
+  await expect(arrow).toContainText('unknown')
+  await expect(incomplete).toBeVisible()
+  await check('outage-map')
 })
 
 test('a repair whose dialog is open outlives the leader of its queue', async ({ page, open, connect }) => {

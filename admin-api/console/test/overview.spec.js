@@ -1,9 +1,8 @@
 // The overview: its first steps, tiles, nodes and charts, and what needs attention.
-import { api, cluster, expect, test } from './fixtures.js'
+import { amend, api, button, cluster, expect, logIn, test, tile } from './fixtures.js'
 
 const attention = (page) => page.getByRole('region', { name: 'Needs attention' })
 const nodes = (page) => page.getByRole('region', { name: 'Nodes' })
-const tile = (page, name) => page.locator('.figure').filter({ has: page.getByRole('term').filter({ hasText: new RegExp(`^${name}$`) }) })
 
 async function fill(channel, queue, messages) {
   await channel.assertQueue(queue)
@@ -12,11 +11,6 @@ async function fill(channel, queue, messages) {
   }
   await channel.waitForConfirms()
 }
-
-/** Changes the replies of a route on their way to the page. */
-const amend = (page, route, change) => page.route(route, async (request) => request.fulfill({ json: change(await (await request.fetch()).json()) }))
-
-test.afterEach(({ page }) => page.unrouteAll({ behavior: 'ignoreErrors' }))
 
 test('a new cluster says what to do first, and shows its nodes', async ({ page, open, check }) => {
   await open('overview')
@@ -32,6 +26,41 @@ test('a new cluster says what to do first, and shows its nodes', async ({ page, 
 
   await api('PUT', 'queues/%2F/first', { durable: true })
   await expect(steps).toBeHidden()
+})
+
+test('the messages of a stream are no backlog', async ({ page, open, connect }) => {
+  const channel = await connect()
+  await channel.assertQueue('events', { arguments: { 'x-queue-type': 'stream' } })
+  await fill(channel, 'jobs', 3)
+  const publisher = setInterval(() => channel.sendToQueue('events', Buffer.from('event')), 50)
+  try {
+    await open('overview')
+    await expect.poll(async () => (await api('GET', 'overview')).queue_totals.messages_ready_details?.rate).toBeGreaterThan(5)
+    await expect(tile(page, 'Ready')).toHaveText('Ready3steady')
+
+    await api('PUT', 'vhosts/unseen', {})
+    await api('PUT', 'users/clerk', { password: 'secret', tags: 'management' })
+    await api('PUT', 'permissions/%2F/clerk', { configure: '', write: '', read: '' })
+    await button(page, 'Log out').click()
+    await logIn(page, 'clerk', 'secret')
+    await expect(tile(page, 'Ready')).toHaveText('Ready3')
+  } finally {
+    clearInterval(publisher)
+  }
+  await api('DELETE', 'vhosts/unseen?forever=true')
+  await api('DELETE', 'queues/%2F/jobs?forever=true')
+  await api('DELETE', 'queues/%2F/events?forever=true')
+})
+
+test('a late queue is listed once', async ({ page, open }) => {
+  // Only an overloaded node is late.
+  const notices = ['listed', 'other'].map((name) => ({ kind: 'queue_late', severity: 'warning', text: `queue '${name}' in vhost '/' has fallen behind at node 1` }))
+  const queues = [{ vhost: '/', name: 'listed', problem: 'Expired messages have waited.' }]
+  await amend(page, '**/api/quorate/v1/cluster', (health) => ({ ...health, named_problems: notices }))
+  await amend(page, '**/api/quorate/v1/queue-problems*', (found) => ({ ...found, groups: [{ kind: 'late', severity: 'warning', title: 'Late', queue_count: 1, queues }] }))
+  await open('overview')
+
+  await expect(attention(page).getByRole('listitem')).toHaveText([/Queue 'other' in vhost '\/' has fallen behind at node 1$/, /Late 1 queue listed Expired/])
 })
 
 test('a queue that grows comes before twelve longer ones that rest', async ({ page, open, connect, check }) => {

@@ -1,9 +1,8 @@
-import { api, button, cluster, expect, logIn, test } from './fixtures.js'
+import { api, button, cluster, expect, field, logIn, submit, test } from './fixtures.js'
 
 const declare = (name, type = 'classic') => api('PUT', `queues/%2F/${name}`, { durable: true, type })
-const field = (page, name) => page.getByRole('dialog').getByLabel(name, { exact: true })
 const reach = (page) => page.getByRole('group', { name: 'Where it applies' })
-const row = (page, table, name) => page.getByRole('table', { name: table, exact: true }).getByRole('row').filter({ has: page.getByRole('cell', { name, exact: true }) })
+const policyRow = (page, table, name) => page.getByRole('table', { name: table, exact: true }).getByRole('row').filter({ has: page.getByRole('cell', { name, exact: true }) })
 
 async function begin(page, action, name, pattern, settings) {
   await button(page, action).click()
@@ -34,7 +33,7 @@ test('a pattern shows the queues to which the policy will really apply', async (
   await field(page, 'Pattern').fill('^typed\\.')
   await button(page, 'Save').click()
 
-  await expect(row(page, 'Policies', 'typed')).toContainText('max-length = 1000')
+  await expect(policyRow(page, 'Policies', 'typed')).toContainText('max-length = 1000')
   expect((await api('GET', 'policies/%2F/typed')).definition).toEqual({ 'dead-letter-routing-key': '2024', 'max-length': 1000 })
   const queues = await api('GET', 'queues/%2F?columns=name,policy')
   expect(queues.filter((one) => one.policy === 'typed').map((one) => one.name)).toEqual(['typed.free', 'typed.tied'])
@@ -48,7 +47,7 @@ test('a policy for exchanges names its exchanges', async ({ page, open, check })
   await expect(reach(page)).toContainText('1 exchange: routed.in')
   await expect(reach(page)).not.toContainText('queue')
   await button(page, 'Save').click()
-  await expect(row(page, 'Policies', 'routed')).toContainText('exchanges')
+  await expect(policyRow(page, 'Policies', 'routed')).toContainText('exchanges')
   expect((await api('GET', 'exchanges/%2F/routed.in')).policy).toBe('routed')
   expect((await cluster.quorate('policy', 'delete', 'routed', '--plan')).out).toContain('exchanges: routed.in')
 
@@ -58,7 +57,7 @@ test('a policy for exchanges names its exchanges', async ({ page, open, check })
   await check('policy-deletion')
   await button(page, 'Delete').click()
 
-  await expect(row(page, 'Policies', 'routed')).toHaveCount(0)
+  await expect(policyRow(page, 'Policies', 'routed')).toHaveCount(0)
   expect((await api('GET', 'exchanges/%2F/routed.in')).policy).toBeUndefined()
 })
 
@@ -76,7 +75,17 @@ test('New policy refuses a taken name, and Edit changes the policy', async ({ pa
   await field(page, 'Settings').fill('max-length = 1234567890123456789')
   await button(page, 'Save').click()
 
-  await expect(row(page, 'Policies', 'taken')).toContainText('max-length = 1234567890123456789')
+  await expect(policyRow(page, 'Policies', 'taken')).toContainText('max-length = 1234567890123456789')
+})
+
+test('an edit keeps the values whose lines are untouched', async ({ page, open }) => {
+  await api('PUT', 'policies/%2F/spaced', { pattern: '^spaced', definition: { 'dead-letter-exchange': 'dead ', 'dead-letter-routing-key': ' key ', 'max-length': 5 } })
+  await open('policies')
+  await button(page, 'Edit spaced').click()
+  await field(page, 'Settings').fill((await field(page, 'Settings').inputValue()).replace('= 5', '= 6').replace('dead ', 'dead'))
+  await submit(page, 'Save')
+
+  expect((await api('GET', 'policies/%2F/spaced')).definition).toEqual({ 'dead-letter-exchange': 'dead', 'dead-letter-routing-key': ' key ', 'max-length': 6 })
 })
 
 test('an operator policy is made, listed, edited and deleted', async ({ page, open, check }) => {
@@ -86,7 +95,7 @@ test('an operator policy is made, listed, edited and deleted', async ({ page, op
   await begin(page, 'New operator policy', 'cap', '^capped$', 'max-length = 7')
   await expect(reach(page)).toContainText('1 queue: capped')
   await button(page, 'Save').click()
-  await expect(row(page, 'Operator policies', 'cap')).toContainText('max-length = 7')
+  await expect(policyRow(page, 'Operator policies', 'cap')).toContainText('max-length = 7')
   await check('policies')
 
   await begin(page, 'New operator policy', 'cap', '^other', 'max-length = 1')
@@ -96,15 +105,15 @@ test('an operator policy is made, listed, edited and deleted', async ({ page, op
   await button(page, 'Edit operator policy cap').click()
   await field(page, 'Settings').fill('max-length = 8')
   await button(page, 'Save').click()
-  await expect(row(page, 'Operator policies', 'cap')).toContainText('max-length = 8')
+  await expect(policyRow(page, 'Operator policies', 'cap')).toContainText('max-length = 8')
   expect(await api('GET', 'queues/%2F/capped')).toMatchObject({ operator_policy: 'cap', effective_policy_definition: { 'max-length': 8 } })
 
   await button(page, 'Delete … operator policy cap').click()
   await expect(reach(page)).toContainText('1 queue: capped')
   await button(page, 'Delete').click()
-  await expect(row(page, 'Operator policies', 'cap')).toHaveCount(0)
+  await expect(policyRow(page, 'Operator policies', 'cap')).toHaveCount(0)
   expect(await api('GET', 'operator-policies')).toEqual([])
-  await expect(row(page, 'Policies', 'cap')).toContainText('max-length = 99')
+  await expect(policyRow(page, 'Policies', 'cap')).toContainText('max-length = 99')
 })
 
 test('a policymaker sees operator policies, and cannot change them', async ({ page }) => {
@@ -114,7 +123,7 @@ test('a policymaker sees operator policies, and cannot change them', async ({ pa
   await page.goto('/#/policies')
   await logIn(page, 'maker', 'secret')
 
-  await expect(row(page, 'Operator policies', 'fixed')).toContainText('max-length = 5')
+  await expect(policyRow(page, 'Operator policies', 'fixed')).toContainText('max-length = 5')
   await expect(button(page, 'New policy')).toBeVisible()
   await expect(button(page, 'operator policy', false)).toHaveCount(0)
 })

@@ -1,10 +1,9 @@
-import { api, button, expect, test } from './fixtures.js'
+import { api, button, expect, field, test } from './fixtures.js'
 
 const address = (name) => `queues/%2F/${encodeURIComponent(name)}`
 const publish = (name, payload) => api('POST', 'exchanges/%2F/amq.default/publish', { routing_key: name, payload, payload_encoding: 'string', properties: {} })
-const field = (page, name) => page.getByRole('dialog').getByLabel(name, { exact: true })
 const filter = (page) => page.getByRole('searchbox', { name: 'Filter' })
-const row = (page, name) => page.getByRole('row').filter({ has: page.getByTitle(name, { exact: true }) })
+const queueRow = (page, name) => page.getByRole('row').filter({ has: page.getByTitle(name, { exact: true }) })
 const setting = (page, key, value) => page.getByRole('table', { name: 'Settings' }).getByRole('row', { name: `${key} ${value} ` })
 
 test('New queue has a choice of type, and refuses a taken name', async ({ page, open, check }) => {
@@ -23,7 +22,7 @@ test('New queue has a choice of type, and refuses a taken name', async ({ page, 
   expect((await api('GET', address('made'))).type).toBe('quorum')
 
   await open('queues')
-  await expect(row(page, 'made').getByRole('cell', { name: 'quorum', exact: true })).toBeVisible()
+  await expect(queueRow(page, 'made').getByRole('cell', { name: 'quorum', exact: true })).toBeVisible()
   await button(page, 'New queue').click()
   await field(page, 'Name').fill('made')
   await field(page, 'Type').selectOption('quorum')
@@ -36,13 +35,13 @@ test('the filter has conditions, and offers to declare only a plain name', async
   await publish('filtered.full', 'one')
   await publish('filtered.full', 'two')
   await open('queues')
-  await expect(row(page, 'filtered.empty')).toBeVisible()
+  await expect(queueRow(page, 'filtered.empty')).toBeVisible()
   await page.keyboard.press('Control+k')
   await page.keyboard.type('filtered. ready>1')
-  await expect(row(page, 'filtered.empty')).toHaveCount(0)
+  await expect(queueRow(page, 'filtered.empty')).toHaveCount(0)
   await button(page, 'consumers=0').click()
   await expect(filter(page)).toHaveValue('filtered. ready>1 consumers=0')
-  await expect(row(page, 'filtered.full')).toBeVisible()
+  await expect(queueRow(page, 'filtered.full')).toBeVisible()
   await filter(page).fill('ready>many')
   await expect(page.getByText("expected a number, got 'many'")).toBeVisible()
 
@@ -130,7 +129,7 @@ test('the list has the problem of each queue, and leaves room for its name', asy
   await publish('<i>forgotten', 'one')
   await open('queues')
 
-  const forgotten = row(page, '<i>forgotten')
+  const forgotten = queueRow(page, '<i>forgotten')
   await expect(forgotten.getByRole('cell', { name: 'warning: No consumer reads the queue. 1 message waits.' })).toBeVisible()
   await expect(forgotten.getByRole('cell', { name: 'classic', exact: true })).toBeVisible()
   await check('queues')

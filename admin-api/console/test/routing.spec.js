@@ -180,3 +180,18 @@ test('the clients of a queue lead to the stories of its messages', async ({ page
   await page.keyboard.press('Enter')
   await expect(page.getByText(`Expired by the time to live of queue '${queue}' (message-ttl), and was dropped.`)).toBeVisible()
 })
+
+test('a story ends in the trash', async ({ page, open, connect, check }) => {
+  const channel = await connect()
+  await channel.assertQueue('capped', { arguments: { 'x-dead-letter-exchange': 'nowhere', 'x-max-length': 1 } })
+  for (const messageId of ['pushed-out', 'second']) {
+    channel.sendToQueue('capped', Buffer.from('order'), { messageId })
+  }
+  await channel.waitForConfirms()
+  await open('find?by=id&text=pushed-out')
+
+  const story = section(page, 'Message 1: pushed-out')
+  await expect(story.locator('.whereabouts')).toContainText('trash')
+  await expect(story).toContainText('quorate trash restore --id')
+  await check('story-with-trash')
+})

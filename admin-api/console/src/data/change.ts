@@ -6,12 +6,15 @@ import type { Method, Parts, Reply, Route } from './types'
 /** A series of changes causes one refresh. The second one shows what follows the reply, such as the messages of a restore. */
 const REFRESH_AFTER_MS = [30, 1500]
 
+/** It is a POST only because it has a body. */
+const TRIAL: string = '/quorate/v1/transform'
+
 let timers: number[] = []
 
 /** Asks the node for a change. Afterwards all that is on the screen is read again, also if the change has failed, because a part of it may have been made. */
 export async function change<M extends Exclude<Method, 'get'>, R extends Route<M>>(method: M, route: R, parts: Parts<R, M>) {
   const { query, body } = parts as AnyParts
-  const isPlan = query?.dry_run === true || (body as { plan?: unknown } | undefined)?.plan === true
+  const isPlan = route === TRIAL || query?.dry_run === true || (body as { plan?: unknown } | undefined)?.plan === true
   try {
     return (await send(method, route, parts as AnyParts)).json() as Reply<R, M>
   } catch (error) {

@@ -29,4 +29,5 @@ export type Reply<R extends Route<M>, M extends Method = 'get', Given = object> 
 export type Queue = Schema<'Queue'>
 export type Rate = Schema<'Rate'>
 export type ClusterHealth = Schema<'ClusterHealth'>
+export type Member = Item<'ClusterHealth', 'nodes'>
 export type Me = Schema<'CurrentUser'>

@@ -18,6 +18,13 @@ function byKind(concerns: Concern[]) {
   return [...groups.values()]
 }
 
+/** The kinds of problems of a queue that its node also reports as "queue_late". */
+const LATE = ['late', 'dead_letters_wait']
+
+/** Whether a problem of the cluster only repeats that of a listed queue. Only its text names the queue. */
+const repeats = (concern: Concern, groups: Group[]) =>
+  concern.kind === 'queue_late' && groups.some((group) => LATE.includes(group.kind) && group.queues.some(({ name, vhost }) => concern.text.startsWith(`Queue '${name}' in vhost '${vhost}' `)))
+
 /** Of several queues that rest, the names are enough. */
 function QueueConcern({ group }: { group: Group }) {
   const isTold = group.worsening || group.queue_count === 1
@@ -51,7 +58,7 @@ export function Attention({ cluster }: { cluster?: Shown<ClusterHealth> }) {
   const { outage } = useFreshness()
   const groups = value?.groups ?? []
   const rows = [
-    ...byKind(clusterConcerns(cluster?.value)).map((alike) => ({ severity: alike[0].severity, row: <ClusterConcern key={alike[0].kind} alike={alike} /> })),
+    ...byKind(clusterConcerns(cluster?.value).filter((one) => !repeats(one, groups))).map((alike) => ({ severity: alike[0].severity, row: <ClusterConcern key={alike[0].kind} alike={alike} /> })),
     ...groups.map((group) => ({ severity: group.severity, row: <QueueConcern key={`queues ${group.kind} ${group.worsening}`} group={group} /> })),
   ].sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
   return (

@@ -73,13 +73,12 @@ export function useFurtherKeys(all: Keys, shown: string[], example: string) {
   const stored = Object.fromEntries(Object.entries(all).filter(([key]) => !shown.includes(key)))
   const [lines, setLines] = useState(settingLines(stored))
   const read = () => {
-    const untouched = parseSettings(settingLines(stored))
-    const entries = Object.entries(parseSettings(lines))
-    const twice = entries.find(([key]) => shown.includes(key))
+    const keys = parseSettings(lines, stored)
+    const twice = Object.keys(keys).find((key) => shown.includes(key))
     if (twice) {
-      throw new Error(`${twice[0]} has a field of its own: remove it from the further settings.`)
+      throw new Error(`${twice} has a field of its own: remove it from the further settings.`)
     }
-    return Object.fromEntries(entries.map(([key, value]) => [key, JSON.stringify(value) === JSON.stringify(untouched[key]) ? stored[key] : value]))
+    return keys
   }
   return { read, field: <Lines label="Further settings" value={lines} onValue={setLines} rows={3} hint={`RabbitMQ's keys, one a line, such as ${example}.`} /> }
 }

@@ -1,12 +1,12 @@
 import { useState } from 'preact/hooks'
-import { type ClusterHealth, type Me, change, hasTag, useOnce, useRead } from '../data/api'
+import { type ClusterHealth, type Me, type Member, change, hasTag, useOnce, useRead } from '../data/api'
 import { Concerns, HealthLine, Notices, clusterConcerns } from './concerns'
 import { Definitions } from './definitions'
 import { bytes, count, duration, plural } from '../format'
+import { NodeState } from './nodes'
 import { Badge, Button, Dialog, Form, Irreversible, Meter, Notice, PageHeader, Problem, Scrolling, Section, Table } from '../ui'
 import { link } from '../route'
 
-type Member = ClusterHealth['nodes'][number]
 type Group = ClusterHealth['groups'][number]
 
 const CHANGES: Record<string, { title: string; text: string; submit: string }> = {
@@ -119,7 +119,7 @@ export function Cluster({ me }: { me: Me }) {
           empty="None."
           columns={[
             { name: 'Node', cell: (node) => node.name },
-            { name: 'State', cell: (node) => (node.reachable ? <Badge severity={node.state === 'active' ? 'ok' : 'info'}>{node.state}</Badge> : <Badge severity="critical">unreachable</Badge>) },
+            { name: 'State', cell: (node) => <NodeState node={node} /> },
             { name: 'Memory', number: true, wide: true, cell: (node) => { const one = figures(node.name); return one?.mem_used === undefined ? '–' : <>{bytes(one.mem_used)} of {bytes(one.mem_limit!)}<Meter value={one.mem_used} max={one.mem_limit!} /></> } },
             { name: 'Free disk', number: true, wide: true, cell: (node) => { const one = figures(node.name); return one?.disk_free === undefined ? '–' : bytes(one.disk_free) } },
             { name: 'Runs for', number: true, wide: true, cell: (node) => { const one = figures(node.name); return one?.uptime === undefined ? '–' : duration(one.uptime / 1000) } },

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { type ClusterHealth, useFreshness } from '../data/api'
-import { count, plural } from '../format'
+import { capitalize, count, plural } from '../format'
 import { link } from '../route'
 import { Badge, Notice, type Tone, toneOf } from '../ui'
 
@@ -21,8 +21,6 @@ const PLACES: Record<string, [string, string]> = {
   queue_late: ['queues', 'Queue'],
   stream_consumer_stuck: ['queues', 'Stream'],
 }
-
-const capitalize = (text: string) => text[0].toUpperCase() + text.slice(1)
 
 export function clusterConcerns(cluster: ClusterHealth | undefined): Concern[] {
   const known = cluster?.named_problems ?? []
@@ -67,7 +65,7 @@ export const Notices = ({ cluster }: { cluster: ClusterHealth | undefined }) => 
   <>{cluster?.named_problems.filter((one) => one.severity === 'info').map((one) => <Notice key={one.text} severity="info">{capitalize(one.text)}</Notice>)}</>
 )
 
-function sentence({ health, nodes, nodes_to_lose: spare }: ClusterHealth) {
+function verdict({ health, nodes, nodes_to_lose: spare }: ClusterHealth) {
   const margin = spare === 0 ? 'No node may fail.' : `Clients continue if ${plural(spare, 'node')} fail${spare === 1 ? 's' : ''}.`
   switch (health) {
     case 'ok':
@@ -84,5 +82,5 @@ const TONES: Record<string, Tone> = { ok: 'ok', degraded: 'degraded' }
 /** An old page must not say that the cluster works. */
 export function HealthLine({ cluster }: { cluster: ClusterHealth | undefined }) {
   const { outage } = useFreshness()
-  return cluster && !outage ? <Notice severity={TONES[cluster.health] ?? 'critical'} role="status">{sentence(cluster)}</Notice> : null
+  return cluster && !outage ? <Notice severity={TONES[cluster.health] ?? 'critical'} role="status">{verdict(cluster)}</Notice> : null
 }

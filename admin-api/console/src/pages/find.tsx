@@ -1,7 +1,7 @@
 import { Search } from 'lucide-preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
 import { type Item, refresh, useLoad } from '../data/api'
-import { moment } from '../format'
+import { moment, sentence } from '../format'
 import { link, query, useRoute } from '../route'
 import { Card, Choice, Empty, Form, Loading, Notice, PageHeader, Problem, Row, Section, Table, Text } from '../ui'
 
@@ -17,8 +17,6 @@ const FIELDS: [string, string][] = [['id', 'Message id'], ['correlation-id', 'Co
 const AGES: [string, string][] = [['', 'Now'], ['5', '5 minutes ago'], ['30', '30 minutes ago'], ['60', 'An hour ago'], ['360', '6 hours ago'], ['1440', 'A day ago']]
 
 const exactly = (ms: number) => `${moment(ms / 1000)}.${String(ms % 1000).padStart(3, '0')}`
-
-const sentence = (text: string) => text.charAt(0).toUpperCase() + text.slice(1) + '.'
 
 /** The address of a search. */
 export const findLink = (by: string, text: string, vhost: string) => link('find') + query({ by, text, vhost })

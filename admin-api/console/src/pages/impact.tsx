@@ -12,11 +12,13 @@ export type Impact = Schema<'ChangeImpact'>
 
 const MAX_SHOWN = 20
 
+export const policyRoute = (isOperator: boolean) => (isOperator ? '/quorate/v1/operator-policies/{vhost}/{policy}' : '/quorate/v1/policies/{vhost}/{policy}')
+
 export const isHarmful = (impact?: Impact): impact is Impact => impact !== undefined && impact.removals.length > 0
 
 /** Sets a policy as it was, or deletes one that was new. */
 async function restorePolicy({ vhost, name, operator, missing, pattern, applies_to, priority, definition = {} }: FormerPolicy) {
-  const route = operator ? '/quorate/v1/operator-policies/{vhost}/{policy}' : '/quorate/v1/policies/{vhost}/{policy}'
+  const route = policyRoute(operator)
   const path = { vhost, policy: name }
   try {
     await (missing ? change('delete', route, { path }) : change('put', route, { path, body: { pattern, 'apply-to': applies_to, priority, definition } }))

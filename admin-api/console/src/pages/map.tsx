@@ -130,7 +130,7 @@ export function FlowMap() {
         <form onSubmit={go}>
           {vhosts.length > 1 && <Choice label="Virtual host" value={vhost} onValue={(value) => (location.hash = link('map') + query({ vhost: value }))} options={vhosts} />}
           <Text label="Around the queue" value={wanted} onValue={setWanted} required />
-          <div class="actions"><button type="submit">Show</button></div>
+          <div class="actions"><Button isSubmit>Show</Button></div>
         </form>
       </div>
       <Problem error={error} />

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { change, useVhosts } from '../data/api'
+import { create, useVhosts } from '../data/api'
 import { parseSettings } from '../format'
 import { exchangeLink } from '../route'
 import { Check, Choice, Dialog, Form, Lines, Row, Text } from '../ui'
@@ -29,9 +29,8 @@ export function NewExchange({ vhost: preferred, onClose }: { vhost?: string; onC
   const [isInternal, setInternal] = useState(false)
   const [settings, setSettings] = useState('')
   const declare = async () => {
-    await change('put', '/exchanges/{vhost}/{exchange}', {
+    await create('/exchanges/{vhost}/{exchange}', {
       path: { vhost, exchange: name },
-      headers: { 'If-None-Match': '*' },
       body: { type, durable: isDurable, auto_delete: isAutoDelete, internal: isInternal, arguments: parseSettings(settings) },
     })
     onClose()

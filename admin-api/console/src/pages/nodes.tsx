@@ -1,15 +1,15 @@
 import { Server } from 'lucide-preact'
-import { type ClusterHealth, useFreshness } from '../data/api'
+import { type ClusterHealth, type Member, useFreshness } from '../data/api'
 import { bytes, count, duration } from '../format'
 import { Badge, Meter, Section } from '../ui'
 
-type Member = ClusterHealth['nodes'][number]
 type Disk = ClusterHealth['disks'][number]
 
 /** More marks than these could not be told apart. */
 const MAX_MARKS = 48
 
-function State({ node }: { node: Member }) {
+/** An old page must not say that a node works. */
+export function NodeState({ node }: { node: Member }) {
   const { outage } = useFreshness()
   if (outage) {
     return <Badge>unknown</Badge>
@@ -56,7 +56,7 @@ export const Nodes = ({ cluster }: { cluster: ClusterHealth }) => (
     <ul class="nodes">
       {cluster.nodes.map((node) => (
         <li key={node.id} class={node.reachable ? undefined : 'lost'}>
-          <p><Server aria-hidden="true" /><strong>Node {node.id}</strong> <small>{node.name}</small> <State node={node} /></p>
+          <p><Server aria-hidden="true" /><strong>Node {node.id}</strong> <small>{node.name}</small> <NodeState node={node} /></p>
           <Shards node={node} groups={cluster.groups} />
           <DiskUse disk={cluster.disks.find((one) => one.node === node.id)} />
         </li>

@@ -41,7 +41,7 @@ function Tiles({ totals: { message_stats: stats, queue_totals: queued, object_to
     <FigureRow>
       {seesAll && <Throughput name="Published" figure={stats.publish_details} />}
       {seesAll && <Throughput name="Delivered" figure={stats.deliver_get_details} />}
-      <Backlog name="Ready" messages={queued.messages_ready} figure={queued.messages_ready_details} />
+      <Backlog name="Ready" messages={queued.messages_ready_without_streams} figure={queued.messages_ready_without_streams_details} />
       <Backlog name="Unacknowledged" messages={queued.messages_unacknowledged} figure={queued.messages_unacknowledged_details} />
       <Figure name="Queues" value={count(objects.queues)} href="#/queues" note={objects.consumers !== undefined && plural(objects.consumers, 'consumer')} />
       {seesAll && <Figure name="Connections" value={count(objects.connections)} href="#/connections" note={plural(objects.channels, 'channel')} />}
@@ -102,7 +102,7 @@ export function Overview({ me }: { me: Me }) {
         <Section title="Messages" actions={range.buttons}>
           <div class="charts">
             <Chart title="Per second" names={['published', 'delivered']} samples={rateRows([stats?.publish_details, stats?.deliver_get_details])} age={range.age} format={rate} />
-            <Chart title="In all queues" names={['ready', 'unacked']} samples={rows([queued?.messages_ready_details, queued?.messages_unacknowledged_details])} age={range.age} format={count} />
+            <Chart title="In all queues" names={['ready', 'unacked']} samples={rows([queued?.messages_ready_without_streams_details, queued?.messages_unacknowledged_details])} age={range.age} format={count} />
           </div>
         </Section>
       )}

@@ -1,8 +1,8 @@
 import { useState } from 'preact/hooks'
-import { type Schema, change, useOnce } from '../data/api'
+import { type Schema, change, create, useOnce } from '../data/api'
 import { parseSettings, settingLines } from '../format'
 import { Choice, Dialog, Form, Lines, Problem, Row, Text } from '../ui'
-import { type Impact, Removals, isHarmful, makeChange } from './impact'
+import { type Impact, Removals, isHarmful, makeChange, policyRoute } from './impact'
 import { Reach } from './policy-reach'
 
 export type Policy = Schema<'Policy'>
@@ -19,8 +19,6 @@ export const TARGETS: Record<string, string> = {
 
 export const kindOf = (isOperator: boolean) => (isOperator ? 'operator policy' : 'policy')
 
-const routeOf = (isOperator: boolean) => (isOperator ? '/quorate/v1/operator-policies/{vhost}/{policy}' : '/quorate/v1/policies/{vhost}/{policy}')
-
 /** Also of lines whose values are not typed yet. */
 const keysIn = (lines: string) => [...lines.matchAll(/^([^=\s]+)[ \t]*=/gm)].map((match) => match[1])
 
@@ -35,12 +33,14 @@ export function PolicyEditor({ policy, isOperator, vhosts, onClose }: { policy?:
   const [settings, setSettings] = useState(settingLines(policy?.definition ?? {}))
   const [plan, setPlan] = useState<Impact>()
   const kind = kindOf(isOperator)
-  const put = (isPlan: boolean) => change('put', routeOf(isOperator), {
-    path: { vhost, policy: name },
-    query: { dry_run: isPlan },
-    headers: policy ? undefined : { 'If-None-Match': '*' },
-    body: { pattern, 'apply-to': appliesTo, priority: Number(priority), definition: parseSettings(settings) },
-  })
+  const put = (isPlan: boolean) => {
+    const parts = {
+      path: { vhost, policy: name },
+      query: { dry_run: isPlan },
+      body: { pattern, 'apply-to': appliesTo, priority: Number(priority), definition: parseSettings(settings, policy?.definition) },
+    }
+    return policy ? change('put', policyRoute(isOperator), parts) : create(policyRoute(isOperator), parts)
+  }
   const apply = async () => {
     await makeChange(`The ${kind} ${name} is saved.`, plan, () => put(false))
     onClose()
@@ -81,7 +81,7 @@ export function PolicyEditor({ policy, isOperator, vhosts, onClose }: { policy?:
 export function PolicyDeletion({ policy, isOperator, onClose }: { policy: Policy; isOperator: boolean; onClose: () => void }) {
   const { vhost, name, pattern, priority } = policy
   const kind = kindOf(isOperator)
-  const remove = (isPlan: boolean) => change('delete', routeOf(isOperator), { path: { vhost, policy: name }, query: { dry_run: isPlan } })
+  const remove = (isPlan: boolean) => change('delete', policyRoute(isOperator), { path: { vhost, policy: name }, query: { dry_run: isPlan } })
   const { value: plan, error } = useOnce(() => remove(true))
   const run = async () => {
     await makeChange(`The ${kind} ${name} is deleted.`, plan, () => remove(false))

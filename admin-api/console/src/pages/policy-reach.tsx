@@ -1,5 +1,5 @@
 import { type Schema, useRead } from '../data/api'
-import { count, plural } from '../format'
+import { count, plural, sentence } from '../format'
 import { Notice, Problem } from '../ui'
 
 /** A policy as far as that decides where it applies. */
@@ -14,9 +14,6 @@ export interface Candidate {
 }
 
 const MAX_NAMES = 8
-
-/** A key at its beginning keeps its spelling. */
-const sentence = (clause: string) => (/^(the|operator|policy) /.test(clause) ? clause[0].toUpperCase() + clause.slice(1) : clause) + '.'
 
 function Names({ kind, names, all }: { kind: string; names: string[]; all: number }) {
   const shown = names.slice(0, MAX_NAMES)

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { change, parseJson } from '../data/api'
-import { Choice, Form, Lines, Text } from '../ui'
+import { Choice, Form, Lines, Row, Text } from '../ui'
 
 /**
  * Publishes a message as the user, with its permissions.
@@ -29,10 +29,10 @@ export function Publish({ vhost, exchange, routingKey, headers: given }: { vhost
   return (
     <Form action={send} submit="Publish">
       <Lines label="Body" value={payload} onValue={setPayload} rows={3} />
-      <div class="row">
+      <Row>
         <Choice label="Content type" value={type} onValue={setType} options={['application/json', 'text/plain', 'application/octet-stream']} />
         {given === undefined && <Text label="Headers" value={typed} onValue={setTyped} placeholder='{"region": "eu"}' />}
-      </div>
+      </Row>
     </Form>
   )
 }

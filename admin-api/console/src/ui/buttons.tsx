@@ -1,19 +1,27 @@
 import type { LucideIcon } from 'lucide-preact'
 import type { ComponentChildren } from 'preact'
 
-/** A button that sends no form. A page has at most one of the kind 'main'. With an address, it is a link that looks like a button. */
-export function Button({ kind, icon: Icon, href, onClick, disabled, title, children }: {
+const focus = (button: HTMLButtonElement | null) => button?.focus()
+
+/** A page has at most one of the kind 'main'. With an address, it is a link that looks like a button. */
+export function Button({ kind, icon: Icon, href, onClick, disabled, title, isSubmit, isExpanded, isFocused, children }: {
   kind?: 'main' | 'danger' | 'link'
   icon?: LucideIcon
   href?: string
   onClick?: () => unknown
   disabled?: boolean
   title?: string
+  /** Whether it sends the form around it. */
+  isSubmit?: boolean
+  /** Whether the part that it opens and closes is open. */
+  isExpanded?: boolean
+  /** Whether it takes the focus when it appears. */
+  isFocused?: boolean
   children: ComponentChildren
 }) {
   const content = <>{Icon && <Icon aria-hidden="true" />}{children}</>
   return href === undefined
-    ? <button type="button" class={kind} title={title} disabled={disabled} onClick={() => onClick?.()}>{content}</button>
+    ? <button ref={isFocused ? focus : undefined} type={isSubmit ? 'submit' : 'button'} class={kind} title={title} aria-expanded={isExpanded} disabled={disabled} onClick={() => onClick?.()}>{content}</button>
     : <a class={`button ${kind ?? ''}`} title={title} href={href}>{content}</a>
 }
 

@@ -1,5 +1,5 @@
 import { useFreshness, usePulse } from '../data/api'
-import { moment } from '../format'
+import { moment, sentence } from '../format'
 import { Notice } from './status'
 
 /** Stands in front of a page. It dims one that is old and says since when, and it names what the figures lack. */
@@ -15,5 +15,3 @@ export function Freshness() {
   }
   return missing ? <Notice severity="warning" role="status">This page is incomplete, because there was no reply from {missing}.</Notice> : null
 }
-
-const sentence = (text: string) => text.replace(/^./, (first) => first.toUpperCase()).replace(/\.?$/, '.')

@@ -55,6 +55,9 @@ async function readPage(read: Read, path: QueuePath, { search, isBackwards, from
   do {
     const start = listing.next === undefined ? { from } : { position: listing.next }
     const part = await read(MESSAGES, { path, query: { ...start, search, backwards: isBackwards, count: search ? SEARCH_PAGE : PAGE } })
+    if (search && part.searched === undefined) {
+      throw new Error('The node that has replied cannot search, because it runs an earlier release.')
+    }
     listing = { ...listing, messages: [...listing.messages, ...part.messages], seen: listing.seen + (part.searched ?? part.messages.length), next: part.next }
   } while (search && listing.next !== undefined && listing.messages.length < PAGE && goesOn(listing))
   return listing
@@ -76,7 +79,7 @@ export function useListing(path: QueuePath, view: View, isHeld: boolean) {
   const key = [MESSAGES, path, view]
   // a stopped search goes no further when a change repeats it
   const search = useMemo(() => ({ maxSeen: Infinity }), [JSON.stringify(key)])
-  const [progress, setProgress] = useState<{ search: object; soFar: Listing }>()
+  const [progress, setProgress] = useState<{ search: object; soFar: Listing; isOver?: boolean }>()
   const { value, error } = useLoad<Listing>(key, async (read, last) => {
     if (view.isLive) {
       return follow(await readPage(read, path, { ...view, isBackwards: true, from: '' }, () => false), last?.messages)
@@ -84,8 +87,9 @@ export function useListing(path: QueuePath, view: View, isHeld: boolean) {
     return readPage(read, path, view, (soFar) => {
       setProgress({ search, soFar })
       return soFar.seen < search.maxSeen
-    })
+    }).finally(() => setProgress((last) => (last?.search === search ? { ...last, isOver: true } : last)))
   }, { everyMs: view.isLive ? LIVE_MS : isHeld ? false : undefined })
-  const soFar = !value && !error && progress?.search === search ? progress.soFar : undefined
-  return { listing: value ?? soFar, error, stop: soFar && (() => (search.maxSeen = soFar.seen)) }
+  const own = progress?.search === search ? progress : undefined
+  const stop = own && !own.isOver ? () => (search.maxSeen = own.soFar.seen) : undefined
+  return { listing: value ?? (error ? undefined : own?.soFar), error, stop }
 }

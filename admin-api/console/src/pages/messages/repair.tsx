@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import { type Parts, type Schema, change, useOnce } from '../../data/api'
 import { count, plural } from '../../format'
-import { Dialog, Form, Notice, Problem, Text } from '../../ui'
+import { Button, Dialog, Form, Notice, Problem, Text } from '../../ui'
 import { offerUndo } from '../undo'
 import { MESSAGES, type QueuePath } from './listing'
 
@@ -90,7 +90,7 @@ export function Repair({ path, action, positions, onClose }: { path: QueuePath; 
           {action === 'move' ? <Text label="To the queue" value={to} onValue={setTo} required /> : undefined}
         </Form>
       ) : (
-        (plan || error) && <div class="actions"><button type="button" ref={(button) => button?.focus()} onClick={close}>Close</button></div>
+        (plan || error) && <div class="actions"><Button isFocused onClick={close}>Close</Button></div>
       )}
     </Dialog>
   )

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks'
 import { bytes, count, moment, settingText } from '../../format'
+import { Button } from '../../ui'
 import { Body } from './body'
 import { Facts } from './facts'
 import { type Message, readWhole } from './listing'
@@ -42,7 +43,7 @@ export function MessageRow({ vhost, queue, listed, queueSteps, isOpen, onOpen }:
       {isOpen && (
         <>
           <Facts vhost={vhost} queue={queue} message={message} />
-          <Body message={message} onWhole={showWhole} actions={<button type="button" aria-expanded={isTrying} onClick={() => setTrying(!isTrying)}>Transform</button>} />
+          <Body message={message} onWhole={showWhole} actions={<Button isExpanded={isTrying} onClick={() => setTrying(!isTrying)}>Transform</Button>} />
           {isTrying && <Transformation message={message} queueSteps={queueSteps} onWhole={showWhole} />}
         </>
       )}

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks'
 import { count } from '../../format'
+import { Button } from '../../ui'
 import type { QueuePath } from './listing'
 import { ACTIONS, type Action, Repair } from './repair'
 
@@ -26,9 +27,9 @@ export function Selection({ path, chosen, total, onChosen }: { path: QueuePath; 
     <>
       <div class="bar selected" role="group" aria-label="Selected messages">
         <strong>{chosen === 'all' ? 'The whole queue is' : count(chosen.size)} selected</strong>
-        {(Object.keys(ACTIONS) as Action[]).map((one) => <button key={one} type="button" onClick={() => setAction(one)}>{ACTIONS[one].verb}<span class="hidden"> the selected messages</span> …</button>)}
-        {chosen !== 'all' && total > chosen.size && <button type="button" onClick={() => onChosen('all')}>Select the whole queue</button>}
-        <button type="button" onClick={() => onChosen(new Set())}>Select none</button>
+        {(Object.keys(ACTIONS) as Action[]).map((one) => <Button key={one} onClick={() => setAction(one)}>{ACTIONS[one].verb}<span class="hidden"> the selected messages</span> …</Button>)}
+        {chosen !== 'all' && total > chosen.size && <Button onClick={() => onChosen('all')}>Select the whole queue</Button>}
+        <Button onClick={() => onChosen(new Set())}>Select none</Button>
       </div>
       {action && <Repair path={path} action={action} positions={chosen === 'all' ? undefined : [...chosen]} onClose={close} />}
     </>
