@@ -15,7 +15,10 @@ final class Page {
   /** Whether several chunks may use it. Otherwise its record names its chunk, and has its slots. */
   final boolean isShared;
 
-  /** The length of its record, which is known before the record is written. */
+  /**
+   * The length of its record in the file. Until it is written, this is an estimate that lacks the
+   * header and the index.
+   */
   int bytes;
 
   /** The number of messages in its record; 0 if its snapshot does not say. */

@@ -21,9 +21,9 @@ import java.util.function.LongSupplier;
  * <p>Invariant: a task waits until its message is in memory or removed. If the message cannot be
  * read, the {@link ChunkLoader} reports the damage, and the task waits for the repair.
  *
- * <p>Invariant: a read begins only while the reads in flight are within their limit. The consumers
- * of thousands of queues can wait at once, and their messages together may not fit into the heap.
- * For one thread.
+ * <p>Invariant: a message is read only while the reads in flight are within their limit. The
+ * consumers of thousands of queues can wait at once, and their messages together may not fit into
+ * the heap. For one thread.
  */
 final class PageReader {
 
@@ -207,7 +207,9 @@ final class PageReader {
     long maxSize = window < maxWindowBytes ? window : maxReadingBytes;
     LongSupplier upcoming = order.upcoming(queue);
     for (int seen = 0;
-        left > 0 && (isRegular || seen < MAX_KNOWN + KNOWN_FOR_EACH_NEW * batch.count());
+        left > 0
+            && totals.readingBytes + batch.bytes() < maxReadingBytes
+            && (isRegular || seen < MAX_KNOWN + KNOWN_FOR_EACH_NEW * batch.count());
         seen++) {
       long position = upcoming.getAsLong();
       if (position < 0) {
@@ -215,8 +217,8 @@ final class PageReader {
       }
       left -= position == needed ? 0 : add(batch, queue, position, maxSize);
     }
-    if (!isRegular) { // no trim takes what the current plan expects, so a plan must not grow for
-      // ever
+    if (!isRegular) {
+      // No trim takes what the current plan expects, so a plan must not grow for ever.
       queue.bytesUntilPlan = (int) Math.max(0, queue.bytesUntilPlan - batch.bytes() / 2);
     }
     if (batch.count() > 0) {

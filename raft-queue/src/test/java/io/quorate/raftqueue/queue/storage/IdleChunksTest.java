@@ -117,6 +117,22 @@ class IdleChunksTest {
   }
 
   @Test
+  void aFastConsumerReadsNoMoreAtOnceThanTheLimit() {
+    QueueMessages queue = store.createQueue(1, 1);
+    publish(queue, 3_000);
+    rest();
+    int limit = 20 * BODY_BYTES;
+    store.allowReads(1 << 20, limit);
+
+    while (queue.count() > 0) {
+      readBytes = 0;
+      consume(queue, 1);
+      // One read brings the message, and one may follow when it is taken.
+      assertThat(readBytes).isLessThan(2 * (limit + MAX_BODY_BYTES));
+    }
+  }
+
+  @Test
   void aFastConsumerFindsItsMessagesReadAhead() {
     QueueMessages queue = store.createQueue(1, 1);
     publish(queue, 10_000);

@@ -36,6 +36,9 @@ public final class ReadyMessages {
   /** A look ahead ends at so many messages in a row that are not next. */
   private static final int MAX_PASSED = 4_096;
 
+  /** It also ends when it has passed so many in all, as between the messages of a rare priority. */
+  private static final int MAX_PASSED_IN_ALL = 16 * MAX_PASSED;
+
   /** The value of {@link Column#PRIORITY} for messages of the default priority. */
   private static final long DEFAULT = 0;
 
@@ -143,6 +146,7 @@ public final class ReadyMessages {
     private final Iterator<Map.Entry<Long, Level>> lowerLevels = levels.entrySet().iterator();
     private Iterator<Long> requeued = Collections.emptyIterator();
     private long priority;
+    private int passedInAll;
 
     /** Where the search of this level goes on; -1 at its end. */
     private long cursor = -1;
@@ -162,7 +166,7 @@ public final class ReadyMessages {
           if ((levels.size() == 1 || messages.value(Column.PRIORITY, position) == priority)
               && !heldBack.test(position)) {
             return position;
-          } else if (++passed == MAX_PASSED) {
+          } else if (++passed == MAX_PASSED || ++passedInAll >= MAX_PASSED_IN_ALL) {
             return -1;
           }
         } else if (lowerLevels.hasNext()) {

@@ -5,8 +5,10 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import io.quorate.log.v1.PageRecord;
+import io.quorate.log.v1.PageRecordOrBuilder;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.queue.storage.ArraySharing;
+import io.quorate.raftqueue.queue.storage.Pages;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -24,7 +26,9 @@ import org.jspecify.annotations.Nullable;
  *
  * The offset of a slot says where its two fields begin, counted from the record's header, and the
  * next offset says where they end. All numbers are little endian. A checksum covers the message,
- * its slot, the queue and the first position, so a damaged index cannot lead to another message.
+ * its slot, the queue and the first position, so a damaged index cannot lead to another message. It
+ * also covers the record's version, so a message of another format is refused without a read of
+ * that field.
  *
  * <p>Invariant: the bytes are a valid {@link PageRecord} of version 1. Earlier releases skip the
  * two fields that they do not know, and none of their own records begins with the index's tag.
@@ -91,8 +95,7 @@ final class RecordIndex {
       out.writeMessage(PageRecord.MESSAGES_FIELD_NUMBER, message);
       out.writeFixed32(
           PageRecord.CHECKSUMS_FIELD_NUMBER,
-          checksums.of(message, message.getSerializedSize())
-              ^ salt(record.getQueueId(), record.getFirstPosition(), record.getSlots(i)));
+          checksums.of(message, message.getSerializedSize()) ^ salt(record, record.getSlots(i)));
     }
   }
 
@@ -119,8 +122,9 @@ final class RecordIndex {
     out.writeFixed32NoTag(offset);
   }
 
-  private static int salt(long queueId, long firstPosition, int slot) {
-    return (int) ((((queueId * MIX + firstPosition) * MIX + slot) * MIX) >>> Integer.SIZE);
+  private static int salt(PageRecordOrBuilder record, int slot) {
+    long name = (record.getQueueId() * MIX + record.getFirstPosition()) * MIX + slot;
+    return (int) ((name * MIX) >>> Integer.SIZE) + record.getVersion() - 1;
   }
 
   // ---- reading
@@ -145,6 +149,7 @@ final class RecordIndex {
     checkOffsets(index, size, slots);
     PageRecord.Builder record =
         PageRecord.newBuilder()
+            .setVersion(Pages.FORMAT_VERSION)
             .setQueueId(index.getLong(NAME_AT))
             .setFirstPosition(index.getLong(NAME_AT + Long.BYTES));
     int slot = slots.nextSetBit(0);
@@ -153,7 +158,7 @@ final class RecordIndex {
       int from = offset(index, slot);
       byte[] run = source.read(from, offset(index, last + 1) - from);
       for (; slot >= 0 && slot <= last; slot = slots.nextSetBit(slot + 1)) {
-        int salt = salt(record.getQueueId(), record.getFirstPosition(), slot);
+        int salt = salt(record, slot);
         Message message =
             parse(run, offset(index, slot) - from, offset(index, slot + 1) - from, salt);
         if (message != null) {
@@ -161,7 +166,7 @@ final class RecordIndex {
         }
       }
     }
-    return record.build();
+    return record.clearVersion().build();
   }
 
   private static int offset(ByteBuffer index, int slot) {

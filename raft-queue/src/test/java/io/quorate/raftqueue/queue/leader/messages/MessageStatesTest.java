@@ -115,6 +115,25 @@ class MessageStatesTest implements MessageStates.Source {
   }
 
   @Test
+  void aLookAheadDoesNotSearchAWholeBacklogForARarePriority() {
+    for (int i = 0; i < 400_000; i++) {
+      long position = messages.append(MessageStore.content(Message.getDefaultInstance(), 1));
+      if (i % 4_000 == 0) {
+        messages.setValue(Column.PRIORITY, position, 1);
+      }
+      states.onEnqueued(messages, position);
+    }
+
+    long[] next =
+        LongStream.generate(states.upcoming(messages))
+            .takeWhile(at -> at >= 0)
+            .limit(100)
+            .toArray();
+
+    assertThat(next).startsWith(1, 4_001).hasSizeLessThan(20);
+  }
+
+  @Test
   void releasesEachMessageOnceAtItsTimeWhileTheClockJumps() {
     Random random = new Random(1);
     Map<Long, Long> waiting = new HashMap<>();

@@ -126,6 +126,14 @@ class RecordIndexTest {
     assertThat(noticed).isPositive();
   }
 
+  @Test
+  void noMessageOfALaterFormatIsRead() throws IOException {
+    Random random = new Random(1);
+    PageRecord later = record(random).toBuilder().setVersion(Pages.FORMAT_VERSION + 1).build();
+
+    assertThat(read(encode(later), someSlots(later, random)).getMessagesCount()).isZero();
+  }
+
   /** Release 0.4.0 checks the header, and knows the fields up to the messages. */
   @ParameterizedTest
   @MethodSource("seeds")
