@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -64,6 +65,26 @@ class GreedyConsumersTest {
 
     assertThat(isStopped(JOBS)).isTrue();
     assertThat(isStopped(NEIGHBOUR)).isFalse();
+  }
+
+  @Test
+  void aStoppedConsumerGoesOnWhenItsShareHasGrown() {
+    consume(JOBS, LIMIT);
+    List<Holder> others = Stream.generate(() -> consume(JOBS, PREFETCH)).limit(10).toList();
+    Holder neighbour = consume(NEIGHBOUR, 4 * PREFETCH);
+    int before = neighbour.received.size();
+
+    for (Holder other : others) {
+      crowd
+          .client(2)
+          .ack(queue(JOBS), other.handle().id(), other.takePositions(), true, done -> {});
+    }
+    crowd.settle();
+
+    // It takes its share of a reserve in which only its own messages count.
+    assertThat(neighbour.received.size())
+        .isGreaterThan(before)
+        .isGreaterThanOrEqualTo(LIMIT / 4 / 17);
   }
 
   @Test

@@ -34,6 +34,9 @@ public final class UnackedLimit {
   /** The highest {@link #count} at which one of {@link #waitingQueues} was stopped. */
   private long stoppedAt;
 
+  /** The fewest messages with which one of their consumers was stopped. */
+  private long fewestOfStopped = Long.MAX_VALUE;
+
   /**
    * @param onStopped receives a queue whose consumers begin to wait
    */
@@ -49,6 +52,7 @@ public final class UnackedLimit {
       return true;
     }
     stoppedAt = Math.max(stoppedAt, count);
+    fewestOfStopped = Math.min(fewestOfStopped, consumer.unacked);
     if (waitingQueues.add(consumer.queueId())) {
       onStopped.accept(consumer.queueId());
     }
@@ -73,9 +77,13 @@ public final class UnackedLimit {
   }
 
   private boolean hasItsShare(Consumer consumer) {
+    return consumer.unacked >= share() && !consumer.autoAck();
+  }
+
+  private long share() {
     long reserve = limit.getAsLong() / RESERVES_IN_LIMIT;
     long left = reserve - Math.max(0, count - limit.getAsLong());
-    return consumer.unacked >= Math.max(MIN_SHARE, left / SHARES_IN_RESERVE) && !consumer.autoAck();
+    return Math.max(MIN_SHARE, left / SHARES_IN_RESERVE);
   }
 
   public boolean isReachedBy(Consumer consumer) {
@@ -91,10 +99,12 @@ public final class UnackedLimit {
     if (waitingQueues.isEmpty()) {
       return;
     }
-    if (count < stoppedAt - limit.getAsLong() / 8) { // so that not every ack wakes all queues
+    // The limit has a margin, so that not every ack wakes all queues.
+    if (share() > fewestOfStopped || count < stoppedAt - limit.getAsLong() / 8) {
       waitingQueues.forEach(touch::accept);
       waitingQueues.clear();
       stoppedAt = 0;
+      fewestOfStopped = Long.MAX_VALUE;
     } else if (waitingQueues.contains(consumer.queueId())) {
       touch.accept(consumer.queueId());
     }
