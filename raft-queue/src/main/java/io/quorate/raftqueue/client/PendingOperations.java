@@ -55,6 +55,11 @@ final class PendingOperations {
   private boolean urgent;
 
   private long lastBeforeAttached;
+
+  /** Those of {@link #unsent} for {@code Work.also_before_attached}, in their order. */
+  private final ArrayDeque<Long> alsoBeforeAttached = new ArrayDeque<>();
+
+  private long attachments;
   private final AtomicLong restarts = new AtomicLong();
 
   /**
@@ -141,6 +146,10 @@ final class PendingOperations {
       Operation operation = next.operation();
       bytes += operation.getSerializedSize();
       work.addOperations(operation);
+      if (!alsoBeforeAttached.isEmpty()
+          && alsoBeforeAttached.element() == operation.getSequence()) {
+        work.addAlsoBeforeAttached(alsoBeforeAttached.remove());
+      }
     }
   }
 
@@ -187,6 +196,18 @@ final class PendingOperations {
   /** See {@code Work.last_before_attached}. */
   void markAttached() {
     lastBeforeAttached = lastSequence;
+    alsoBeforeAttached.clear();
+    attachments++;
+  }
+
+  /** How often {@link #markAttached} was called. */
+  long attachments() {
+    return attachments;
+  }
+
+  /** The last operation was made before the present attachment. */
+  void markLastAsEarlier() {
+    alsoBeforeAttached.add(lastSequence);
   }
 
   /** All operations up to a number are applied, but for those that were refused. */

@@ -1,14 +1,20 @@
 package io.quorate.raftqueue.client;
 
+import io.quorate.link.v1.RequestOrBuilder;
+import io.quorate.log.v1.Operation;
 import io.quorate.log.v1.OperationOrBuilder;
 import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.operation.NamedQueues;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,8 +24,12 @@ import org.jspecify.annotations.Nullable;
  * the lines take turns.
  *
  * <p>Invariant: a release that waits here is one that its client has made later. Nothing that
- * depends on it overtakes it: a request about its queue waits in the same line, and a purge or a
- * message with a key takes the whole line along.
+ * depends on it overtakes it: a request about its queue, a message with a key and {@code
+ * ForgetMoved} wait in the same line.
+ *
+ * <p>Invariant: only releases and requests other than purges are overtaken. While anything else
+ * waits, it is a <em>barrier</em>, and all later operations for its queues wait behind it. One for
+ * several queues stands in all their lines, and is sent when it is the first in each.
  *
  * <p>Guarded by the lock of the {@link ShardClient}.
  */
@@ -28,12 +38,46 @@ final class ReleaseLines {
   /** One can be applied while the other is replicated. */
   private static final int SLICES_IN_WINDOW = 2;
 
-  /**
-   * @param messages 0 for a request
-   * @param reply null for a release
-   */
-  private record Waiting(
-      Runnable send, int messages, @Nullable CompletableFuture<?> reply, long tick) {}
+  /** An operation or a request. It is equal only to itself. */
+  private final class Waiting {
+    final Runnable send;
+    final List<Line> places;
+    final boolean isBarrier;
+    final long tick = ticks;
+
+    /** 0 unless it is a release. */
+    final int messages;
+
+    /** Null for an operation. */
+    final @Nullable CompletableFuture<?> reply;
+
+    Waiting(
+        Runnable send,
+        List<Long> queueIds,
+        boolean isBarrier,
+        int messages,
+        @Nullable CompletableFuture<?> reply) {
+      this.send = send;
+      this.places = queueIds.stream().map(id -> lines.computeIfAbsent(id, Line::new)).toList();
+      this.isBarrier = isBarrier;
+      this.messages = messages;
+      this.reply = reply;
+    }
+
+    boolean isFirst() {
+      return places.stream().allMatch(line -> line.waiting.peek() == this);
+    }
+  }
+
+  private static final class Line {
+    final long queueId;
+    final ArrayDeque<Waiting> waiting = new ArrayDeque<>(2);
+    int barriers;
+
+    Line(long queueId) {
+      this.queueId = queueId;
+    }
+  }
 
   /** Counts the messages of releases that have no confirm. */
   private final class Window {
@@ -42,10 +86,10 @@ final class ReleaseLines {
     private final ArrayDeque<Sent> sent = new ArrayDeque<>();
     private long messages;
 
-    void send(Runnable send, int count) {
-      send.run();
+    /** Counts the operation that gets the next number. */
+    void addNext(int count) {
       if (count > 0) {
-        sent.add(new Sent(operations.lastSequence(), count));
+        sent.add(new Sent(operations.lastSequence() + 1, count));
         messages += count;
       }
     }
@@ -60,8 +104,14 @@ final class ReleaseLines {
 
   private final PendingOperations operations;
 
-  /** By queue, in the order of their turns. None is empty. */
-  private final Map<Long, ArrayDeque<Waiting>> lines = new LinkedHashMap<>();
+  /** By queue. None is empty. */
+  private final Map<Long, Line> lines = new LinkedHashMap<>();
+
+  /** The lines in the order of their turns, without those that wait for another line. */
+  private final Set<Line> turns = new LinkedHashSet<>();
+
+  private final LongPredicate hasLine = this::has;
+  private final LongPredicate hasBarrier = this::hasBarrier;
 
   // The lines have a window of their own, so that they do not make other queues wait.
   private Window direct = new Window();
@@ -79,77 +129,123 @@ final class ReleaseLines {
     return !lines.isEmpty() && lines.containsKey(queueId);
   }
 
+  private boolean hasBarrier(long queueId) {
+    Line line = lines.get(queueId);
+    return line != null && line.barriers > 0;
+  }
+
   /**
-   * Sends a release now, or in its turn.
-   *
-   * @param send adds it to the pending operations
+   * If this returns true, the operation must get the next number. Else it must be {@link #add}ed.
    */
-  void addRelease(long queueId, int messages, Runnable send) {
-    if (!has(queueId) && direct.hasRoom()) {
-      direct.send(send, messages);
-    } else {
-      lineOf(queueId).add(new Waiting(send, messages, null, ticks));
-      operations.hurry();
-      advance();
+  boolean admit(OperationOrBuilder operation) {
+    if (!isRelease(operation)) {
+      return lines.isEmpty()
+          || !(dependsOnLine(operation) || NamedQueues.any(operation, hasBarrier));
     }
+    if (NamedQueues.any(operation, hasLine) || !direct.hasRoom()) {
+      return false;
+    }
+    direct.addNext(releasedMessages(operation));
+    return true;
+  }
+
+  private static boolean isRelease(OperationOrBuilder operation) {
+    return operation.hasAck() || operation.hasRequeue();
+  }
+
+  private int releasedMessages(OperationOrBuilder operation) {
+    return Math.min(
+        operation.getAck().getPositionsCount() + operation.getRequeue().getPositionsCount(),
+        sliceMessages);
+  }
+
+  /**
+   * A message could count as the duplicate of one whose release drops it. After {@code
+   * ForgetMoved}, a release could take effect before an earlier one that was turned away.
+   */
+  private boolean dependsOnLine(OperationOrBuilder operation) {
+    if (operation.hasForgetMoved()) {
+      return has(operation.getForgetMoved().getQueueId());
+    }
+    for (Operation part : operation.getTransaction().getOperationsList()) {
+      if (dependsOnLine(part)) {
+        return true;
+      }
+    }
+    return operation.getEnqueue().hasKeys() && NamedQueues.any(operation, hasLine);
+  }
+
+  /**
+   * Sends an operation in its turn.
+   *
+   * @param send gives it the next number
+   */
+  void add(OperationOrBuilder operation, Runnable send) {
+    List<Long> queueIds =
+        operation.hasForgetMoved()
+            ? List.of(operation.getForgetMoved().getQueueId())
+            : NamedQueues.matching(operation, id -> true);
+    add(new Waiting(send, queueIds, !isRelease(operation), releasedMessages(operation), null));
+    operations.hurry();
+    advance();
   }
 
   /** Lets a request wait behind the releases of its queue. */
-  void addRequest(long queueId, CompletableFuture<?> reply, Runnable send) {
-    lineOf(queueId).add(new Waiting(send, 0, reply, ticks));
+  void addRequest(RequestOrBuilder request, CompletableFuture<?> reply, Runnable send) {
+    add(new Waiting(send, List.of(request.getQueueId()), request.hasPurge(), 0, reply));
   }
 
-  private ArrayDeque<Waiting> lineOf(long queueId) {
-    return lines.computeIfAbsent(queueId, id -> new ArrayDeque<>(2));
+  private void add(Waiting next) {
+    for (Line line : next.places) {
+      if (line.waiting.isEmpty()) {
+        turns.add(line);
+      }
+      line.waiting.add(next);
+      line.barriers += next.isBarrier ? 1 : 0;
+    }
   }
 
   /** Sends what the window has room for. Returns whether that was anything. */
   boolean advance() {
+    return !turns.isEmpty() && advanceWhile(ofLines::hasRoom);
+  }
+
+  private boolean advanceWhile(BooleanSupplier hasRoom) {
     boolean isAnySent = false;
-    while (!lines.isEmpty() && ofLines.hasRoom()) {
-      long queueId = lines.keySet().iterator().next();
-      ArrayDeque<Waiting> line = lineOf(queueId);
-      lines.remove(queueId);
+    while (!turns.isEmpty() && hasRoom.getAsBoolean()) {
+      Line line = turns.iterator().next();
+      turns.remove(line);
       int left = sliceMessages;
-      while (!line.isEmpty() && line.element().messages() <= left) {
-        Waiting next = line.remove();
-        left -= next.messages();
-        ofLines.send(next.send(), next.messages());
+      Waiting next;
+      while ((next = line.waiting.peek()) != null && next.messages <= left && next.isFirst()) {
+        left -= next.messages;
+        for (Line place : next.places) {
+          onLeft(place, place.waiting.remove());
+        }
+        ofLines.addNext(next.messages);
+        next.send.run();
+        isAnySent = true;
       }
-      if (!line.isEmpty()) {
-        lines.put(queueId, line);
-      }
+    }
+    if (isAnySent) {
       operations.hurry();
-      isAnySent = true;
     }
     return isAnySent;
   }
 
-  /**
-   * Sends the lines that an operation must not overtake. A message could count as the duplicate of
-   * one whose release drops it.
-   */
-  void sendBefore(OperationOrBuilder operation) {
-    if (lines.isEmpty()) {
-      return;
-    }
-    if (operation.getEnqueue().hasKeys()) {
-      NamedQueues.matching(operation, lines::containsKey).forEach(this::sendAllOf);
-    }
-    operation.getTransaction().getOperationsList().forEach(this::sendBefore);
-  }
-
-  void sendAllOf(long queueId) {
-    ArrayDeque<Waiting> line = lines.remove(queueId);
-    if (line != null) {
-      line.forEach(next -> ofLines.send(next.send(), next.messages()));
-      operations.hurry();
+  private void onLeft(Line line, Waiting one) {
+    line.barriers -= one.isBarrier ? 1 : 0;
+    if (line.waiting.isEmpty()) {
+      lines.remove(line.queueId);
+      turns.remove(line);
+    } else {
+      turns.add(line);
     }
   }
 
   /** The session ends. What has waited becomes pending, so that it ends as all else does. */
   void endSession() {
-    List.copyOf(lines.keySet()).forEach(this::sendAllOf);
+    advanceWhile(() -> true);
     direct = new Window();
     ofLines = new Window();
   }
@@ -157,12 +253,14 @@ final class ReleaseLines {
   /** As {@link PendingRequests#expire}: takes the replies that are overdue out of the lines. */
   void expire(long limit, List<CompletableFuture<?>> late) {
     ticks++;
-    for (Iterator<ArrayDeque<Waiting>> all = lines.values().iterator(); all.hasNext(); ) {
-      ArrayDeque<Waiting> line = all.next();
-      line.removeIf(
-          one -> one.reply() != null && ticks - one.tick() > limit && late.add(one.reply()));
-      if (line.isEmpty()) {
-        all.remove();
+    for (Line line : List.copyOf(lines.values())) {
+      for (Iterator<Waiting> all = line.waiting.iterator(); all.hasNext(); ) {
+        Waiting one = all.next();
+        if (one.reply != null && ticks - one.tick > limit) {
+          late.add(one.reply);
+          all.remove();
+          onLeft(line, one);
+        }
       }
     }
   }

@@ -321,21 +321,29 @@ public final class ShardClient {
   }
 
   private void add(Operation.Builder operation, long bytes, Completion completion, boolean urgent) {
-    if (operation.hasAck() || operation.hasRequeue()) {
-      DeliveredMessages messages = operation.hasAck() ? operation.getAck() : operation.getRequeue();
-      lines.addRelease(
-          messages.getQueueId(),
-          Math.min(messages.getPositionsCount(), lines.sliceMessages),
-          () -> number(operation, bytes, completion, urgent));
-    } else {
-      lines.sendBefore(operation);
-      number(operation, bytes, completion, urgent);
+    List<Release> releases = consumers.releases(operation);
+    if (lines.admit(operation)) {
+      operations.add(operation, bytes, completion, releases, urgent);
+      return;
     }
-  }
-
-  private void number(
-      Operation.Builder operation, long bytes, Completion completion, boolean urgent) {
-    operations.add(operation, bytes, completion, consumers.releases(operation), urgent);
+    long attachments = operations.attachments();
+    lines.add(
+        operation,
+        () -> {
+          // An attachment can deliver a message again, and the operation is not about that
+          // delivery.
+          boolean isEarlier = operations.attachments() != attachments;
+          if (isEarlier && !NamedQueues.isAtomic(operation)) {
+            for (Release release : releases) {
+              release.removeReceivedAgain(
+                  operation.hasAck() ? operation.getAckBuilder() : operation.getRequeueBuilder());
+            }
+          }
+          operations.add(operation, bytes, completion, releases, urgent);
+          if (isEarlier) {
+            operations.markLastAsEarlier();
+          }
+        });
   }
 
   boolean isServing() {
@@ -420,11 +428,8 @@ public final class ShardClient {
 
   private void addBehindReleases(
       Request.Builder request, @Nullable ClientConsumer consumer, CompletableFuture<Reply> future) {
-    if (request.hasPurge()) { // it cannot wait in line, where later messages would overtake it
-      lines.sendAllOf(request.getQueueId());
-    }
     if (lines.has(request.getQueueId())) {
-      lines.addRequest(request.getQueueId(), future, () -> add(request, consumer, future));
+      lines.addRequest(request, future, () -> add(request, consumer, future));
     } else {
       add(request, consumer, future);
     }

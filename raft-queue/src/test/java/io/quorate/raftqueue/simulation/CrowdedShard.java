@@ -91,8 +91,11 @@ final class CrowdedShard {
     private final CompletableFuture<ConsumerHandle> handle;
 
     Holder(int node, long queueId, int credit) {
-      handle =
-          client(node).consume(queue(queueId), new ConsumerOptions(false, false, 0, credit), this);
+      this(node, queueId, new ConsumerOptions(false, false, 0, credit));
+    }
+
+    Holder(int node, long queueId, ConsumerOptions options) {
+      handle = client(node).consume(queue(queueId), options, this);
     }
 
     ConsumerHandle handle() {

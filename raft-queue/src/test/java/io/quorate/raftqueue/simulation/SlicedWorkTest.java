@@ -7,12 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Operation;
 import io.quorate.message.v1.Delivery;
+import io.quorate.raftqueue.api.message.ConsumerOptions;
 import io.quorate.raftqueue.api.message.DeleteCondition;
 import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.queue.leader.context.Operations;
 import io.quorate.raftqueue.simulation.CrowdedShard.Holder;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -65,7 +67,9 @@ class SlicedWorkTest {
     for (int quietRounds = 0, published = 0; quietRounds < 5; published++) {
       assertThat(published).as("messages of the neighbour until the end").isLessThan(1_000);
       List<Outcome> confirms = new ArrayList<>();
-      crowd.client(node).publish(CrowdedShard.message(NEIGHBOUR), 1, confirms::add);
+      Enqueue.Builder message = CrowdedShard.message(NEIGHBOUR);
+      message.getMessageBuilder().setRoutingKey("value " + published);
+      crowd.client(node).publish(message, 1, confirms::add);
       for (int round = 0; confirms.isEmpty(); round++) {
         assertThat(round).as("rounds that the neighbour waits").isLessThan(3);
         int before = log.size();
@@ -141,16 +145,139 @@ class SlicedWorkTest {
     assertThat(stats).isCompletedExceptionally();
   }
 
+  private static Enqueue.Builder withKey(Enqueue.Builder message) {
+    message.getKeysBuilder().setDelayKey(1);
+    return message;
+  }
+
+  private void publish(String name, Enqueue.Builder message) {
+    message.getMessageBuilder().setRoutingKey(name);
+    crowd.client(2).publish(message, 1, outcome -> {});
+  }
+
+  /** The named messages and the kinds of other operations, from the last requeue on. */
+  private List<String> afterLastRequeue() {
+    List<String> found = new ArrayList<>();
+    for (Operation operation : crowd.shard.committed()) {
+      if (operation.hasRequeue()) {
+        found.clear();
+      } else if (operation.hasForgetMoved() || operation.hasPurge()) {
+        found.add(operation.getKindCase().name());
+      } else if (operation.hasEnqueue() && operation.getEnqueue().getQueueIds(0) != NEIGHBOUR) {
+        found.add(operation.getEnqueue().getMessage().getRoutingKey());
+      }
+    }
+    return found;
+  }
+
   @Test
-  void aMessageWithAKeyFollowsAllSlices() {
+  void aMessageWithAKeyFollowsAllSlicesAndNoLaterMessageOvertakesIt() {
     requeueAll(hold(1).get(0), new ArrayList<>());
-    Enqueue.Builder keyed = CrowdedShard.message(1);
-    keyed.getKeysBuilder().setDelayKey(1);
-    crowd.client(2).publish(keyed, 1, outcome -> {});
+    publish("keyed", withKey(CrowdedShard.message(1)));
+    publish("for both", CrowdedShard.message(2).addQueueIds(1));
+    publish("for the other", CrowdedShard.message(2));
+
+    assertThat(finishBesideNeighbour(2, MAX_STEPS_IN_ROUND)).isEqualTo(MESSAGES);
+    assertThat(afterLastRequeue()).containsExactly("keyed", "for both", "for the other");
+  }
+
+  @Test
+  void aMessageForSeveralQueuesWaitsForTheLongestLine() {
+    List<Holder> holders = hold(2);
+    long[] few = Arrays.copyOf(holders.get(0).takePositions(), 10 * SLICE);
+    crowd.client(2).requeue(queue(1), holders.get(0).handle().id(), few, outcome -> {});
+    requeueAll(holders.get(1), new ArrayList<>());
+    publish("keyed", withKey(CrowdedShard.message(1).addQueueIds(2)));
+    publish("later", CrowdedShard.message(1));
+
+    finishBesideNeighbour(2, MAX_STEPS_IN_ROUND);
+    assertThat(afterLastRequeue()).containsExactly("keyed", "later");
+  }
+
+  @Test
+  void aPurgeFollowsAllSlicesAndSparesLaterMessages() {
+    requeueAll(hold(1).get(0), new ArrayList<>());
+    CompletableFuture<Long> purged = crowd.client(2).requests().purge(queue(1));
+    publish("later", CrowdedShard.message(1));
+
+    assertThat(finishBesideNeighbour(2, MAX_STEPS_IN_ROUND)).isEqualTo(MESSAGES);
+    assertThat(purged).isCompletedWithValue((long) MESSAGES);
+    assertThat(afterLastRequeue()).containsExactly("PURGE", "later");
+  }
+
+  @Test
+  void aQueueThatHasMovedIsForgottenAfterAllSlices() {
+    requeueAll(hold(1).get(0), new ArrayList<>());
+    Operation.Builder forget = Operation.newBuilder();
+    forget.getForgetMovedBuilder().setQueueId(1);
+    crowd.client(2).send(forget.build(), outcome -> {});
     crowd.settle();
 
-    List<Operation> log = crowd.shard.committed();
-    assertThat(log.get(log.size() - 1).hasEnqueue()).isTrue();
+    assertThat(afterLastRequeue()).containsExactly("FORGET_MOVED");
+  }
+
+  private QueueStats stats(long queueId) {
+    CompletableFuture<QueueStats> stats = crowd.client(1).requests().stats(queue(queueId));
+    crowd.settle();
+    return stats.join();
+  }
+
+  private void runRounds(int rounds) {
+    for (int round = 0; round < rounds; round++) {
+      crowd.runRound();
+    }
+  }
+
+  /** Node 2 is away, and acks messages that a consumer at node 1 has by now. */
+  private final class StaleAcks {
+    private final Holder first;
+    private final Holder second;
+    private final int count;
+
+    StaleAcks(int count) {
+      this.count = count;
+      crowd.publish(1, count, identity());
+      first = crowd.new Holder(2, 1, count + 1);
+      crowd.settle();
+      loseNode2();
+      second = crowd.new Holder(1, 1, count);
+      crowd.settle();
+      crowd.client(2).ack(queue(1), first.handle().id(), first.takePositions(), true, done -> {});
+    }
+
+    void deliverLastAgain() {
+      crowd.client(1).requeue(queue(1), second.handle().id(), new long[] {count}, done -> {});
+      runRounds(5);
+      assertThat(first.takePositions()).containsExactly(count);
+    }
+  }
+
+  @Test
+  void anAckThatHasWaitedAcrossAnAttachmentTakesNoDeliveryThatIsOnItsWay() {
+    StaleAcks acks = new StaleAcks(5 * SLICE);
+    crowd.shard.frontend(2).connect();
+    crowd.runRound();
+    crowd.client(2).limitSending(() -> -1); // the last slice gets its number, and travels slowly
+    crowd.settle();
+
+    acks.deliverLastAgain();
+    crowd.client(2).limitSending(() -> Long.MAX_VALUE);
+    publish("next", CrowdedShard.message(NEIGHBOUR));
+    crowd.settle();
+
+    assertThat(stats(1).unacked()).isEqualTo(5 * SLICE);
+  }
+
+  @Test
+  void anAckThatHasWaitedAcrossTwoAttachmentsTakesNoDeliveryFromBetweenThem() {
+    StaleAcks acks = new StaleAcks(MESSAGES);
+    crowd.shard.frontend(2).connect();
+    acks.deliverLastAgain();
+
+    crowd.shard.frontend(2).connect();
+    crowd.settle();
+
+    assertThat(stats(1).unacked()).isEqualTo(MESSAGES);
   }
 
   @Test
@@ -168,9 +295,7 @@ class SlicedWorkTest {
   void aFailoverBetweenSlicesCountsEachRequeueOnce(int rounds) {
     List<Outcome> answers = new ArrayList<>();
     requeueAll(hold(1).get(0), answers);
-    for (int round = 0; round < rounds; round++) {
-      crowd.runRound();
-    }
+    runRounds(rounds);
 
     crowd.shard.run();
     crowd.shard.loseProposals();
@@ -214,6 +339,97 @@ class SlicedWorkTest {
     crowd.settle();
 
     assertAllReturnedInOrder(next, 0);
+  }
+
+  @Test
+  void aPurgeTakesTheMessagesThatAreReturning() {
+    hold(1);
+    loseNode2();
+    runRounds(3);
+
+    CompletableFuture<Long> purged = crowd.client(1).requests().purge(queue(1));
+    crowd.settle();
+
+    assertThat(purged).isCompletedWithValue((long) MESSAGES);
+    assertThat(stats(1).ready() + stats(1).unacked()).isZero();
+  }
+
+  @Test
+  void aNodeThatReturnsBetweenSlicesKeepsItsMessagesAndCanAckThem() {
+    Holder holder = hold(1).get(0);
+    loseNode2();
+    runRounds(3);
+
+    crowd.shard.frontend(2).connect();
+    runRounds(2);
+    crowd.client(2).ack(queue(1), holder.handle().id(), holder.takePositions(), true, done -> {});
+    crowd.settle();
+
+    assertThat(stats(1).unacked()).isZero();
+    assertThat(stats(1).ready()).as("those that were in the log").isLessThan(3 * SLICE);
+  }
+
+  private Holder takeOver(long queueId) {
+    return crowd
+    .new Holder(1, queueId, new ConsumerOptions(false, false, 0, 1, Long.MAX_VALUE, true, 0));
+  }
+
+  @Test
+  void theDeliveryLimitDropsWithEachSlice() {
+    crowd.shard.declareWith(Map.of("x-delivery-limit", 0));
+    hold(1);
+
+    takeOver(1);
+
+    assertThat(finishBesideNeighbour(1, MAX_STEPS_IN_ROUND)).isEqualTo(2 * MESSAGES);
+  }
+
+  @Test
+  void replacedValuesAreDroppedWithEachSlice() {
+    crowd.shard.declareWith(Map.of("x-last-value", true));
+    crowd.new Holder(2, 1, MESSAGES);
+    for (int i = 0; i < 2 * MESSAGES; i++) {
+      publish("key " + i % MESSAGES, CrowdedShard.message(1));
+      if (i % MESSAGES == MESSAGES - 1) {
+        crowd.settle();
+      }
+    }
+
+    loseNode2();
+    finishBesideNeighbour(1, MAX_STEPS_IN_ROUND);
+
+    assertThat(stats(1).ready()).isEqualTo(MESSAGES);
+  }
+
+  @Test
+  void aRequeueOfOneMessagePassesThoseOfALostNode() {
+    crowd.publish(500, 1, identity());
+    crowd.new Holder(1, 500, 1);
+    hold(200);
+    loseNode2();
+    crowd.runRound();
+
+    Holder next = takeOver(500);
+    runRounds(5);
+
+    assertThat(next.received).hasSize(1);
+  }
+
+  @Test
+  void aRequestThatWaitsForManyDueDelaysLetsThoseForOtherQueuesPass() {
+    crowd.publish(1, 100_000, message -> message.setDelayMs(1_000));
+    crowd.settle();
+    crowd.shard.setTime(2_000);
+    crowd.shard.timeouts().stream().filter(ms -> ms <= 2_000).forEach(crowd.shard::endTimeout);
+    List<Long> ready = new ArrayList<>();
+
+    for (long id : List.of(1L, NEIGHBOUR)) {
+      var unused =
+          crowd.client(1).requests().stats(queue(id)).thenAccept(one -> ready.add(one.ready()));
+    }
+    crowd.settle();
+
+    assertThat(ready).containsExactly(0L, 100_000L);
   }
 
   @ParameterizedTest
@@ -260,9 +476,7 @@ class SlicedWorkTest {
     for (long id = 1; id <= 200; id++) {
       crowd.client(2).requests().delete(queue(id), DeleteCondition.LAST_CONSUMER_GONE, null, false);
     }
-    for (int round = 0; round < 10; round++) {
-      crowd.runRound();
-    }
+    runRounds(10);
 
     assertThat(count(Operation.KindCase.CLOSE_QUEUE)).isBetween(20L, 100L);
     finishBesideNeighbour(2, MAX_STEPS_IN_ROUND);
@@ -274,9 +488,7 @@ class SlicedWorkTest {
     crowd = newShard(true);
     LongStream.rangeClosed(1, 200).forEach(id -> crowd.new Holder(2, id, 1));
 
-    for (int round = 0; round < 10; round++) {
-      crowd.runRound();
-    }
+    runRounds(10);
 
     assertThat(count(Operation.KindCase.SET_HAD_CONSUMER)).isBetween(20L, 100L);
   }

@@ -249,6 +249,9 @@ final class Decisions {
 
   private void append(FrontendSession frontend, Operation decided) {
     frontend.lastReceived = decided.getSequence();
+    if (!frontend.alsoBeforeAttached.isEmpty()) {
+      frontend.alsoBeforeAttached.remove(decided.getSequence());
+    }
     context.append(frontend.session(), decided);
   }
 
@@ -265,7 +268,8 @@ final class Decisions {
     if (!hasLoggedOversized) {
       hasLoggedOversized = true;
       LOG.warn(
-          "shard {}: refused a message or transaction that is too large together with the list of its queues: expected at most {} bytes, got {}",
+          "shard {}: refused a message or transaction that is too large together with the list of"
+              + " its queues: expected at most {} bytes, got {}",
           context.shard(),
           context.bounds().operationBytes(),
           operation.getSerializedSize());
@@ -407,7 +411,9 @@ final class Decisions {
    */
   private static Predicate<Unacked> meant(FrontendSession frontend, Operation operation) {
     Set<Unacked> named = frontend.resent.remove(operation.getSequence());
-    boolean before = operation.getSequence() <= frontend.lastBeforeAttached;
+    boolean before =
+        operation.getSequence() <= frontend.lastBeforeAttached
+            || frontend.alsoBeforeAttached.contains(operation.getSequence());
     return unacked -> named == null ? !before || unacked.fromHandover() : named.contains(unacked);
   }
 

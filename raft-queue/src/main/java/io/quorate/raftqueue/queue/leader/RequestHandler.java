@@ -34,6 +34,21 @@ final class RequestHandler {
   /** A request takes as long as so many messages. */
   private static final int REQUEST_STEPS = 16;
 
+  /** What a request waits for decides which later requests wait behind it. */
+  private enum Wait {
+    /** All of them wait. */
+    FOR_SHARD,
+    /** Only those for its queue wait. */
+    FOR_QUEUE,
+    /**
+     * The same, while the log has an operation for its queue. A fleet of clients would else need an
+     * entry for each of its auto-delete queues.
+     */
+    FOR_LOG,
+    /** None waits behind such a drain, or the waits of many consumers would add up. */
+    FOR_MEMORY
+  }
+
   private final LeaderContext context;
   private final QueueDefinitions definitions;
   private final QueueLeaders queues;
@@ -69,17 +84,26 @@ final class RequestHandler {
         }
         return;
       }
-      if (!passed.contains(queueId) && runOrRefuse(frontend, request)) {
+      if (passed.contains(queueId)) {
+        continue;
+      }
+      if (runOrRefuse(frontend, request)) {
         all.remove();
         onServed(frontend, request);
         isAnyServed = true;
         left--;
-      } else if (awaitsLog(queueId)) {
-        left -= passed.add(queueId) ? 1 : 0;
-      } else if (letsOthersPass(queueId)) {
-        passed.add(queueId);
-      } else if (!awaitsMemory(frontend, request)) {
-        return;
+        continue;
+      }
+      switch (waitOf(frontend, request)) {
+        case FOR_SHARD -> {
+          return;
+        }
+        case FOR_LOG -> {
+          passed.add(queueId);
+          left--;
+        }
+        case FOR_QUEUE -> passed.add(queueId);
+        case FOR_MEMORY -> {}
       }
     }
   }
@@ -92,16 +116,18 @@ final class RequestHandler {
     }
   }
 
-  /** A fleet of clients would else need an entry for each of its auto-delete queues. */
-  private boolean awaitsLog(long queueId) {
-    QueueLeader queue = queues.awake(queueId);
-    return queue != null && (queue.isIn(Phase.CLOSING) || queue.deletion().isRecordingConsumer());
-  }
-
-  /** Such a drain holds up no other request, or the waits of many consumers would add up. */
-  private static boolean awaitsMemory(FrontendSession frontend, Request request) {
+  /** What a request waits for that could not run. */
+  private Wait waitOf(FrontendSession frontend, Request request) {
+    QueueLeader queue = queues.awake(request.getQueueId());
+    if (queue != null && (queue.isIn(Phase.CLOSING) || queue.deletion().isRecordingConsumer())) {
+      return Wait.FOR_LOG;
+    }
+    if (queues.phase(request.getQueueId(), queue, Act.CANCEL) == Phase.HALTED
+        || (queue != null && (queue.worksInSlices() || queue.deletion().isAwaitingDebt()))) {
+      return Wait.FOR_QUEUE;
+    }
     Consumer consumer = request.hasDrain() ? frontend.consumers().get(request.getDrain()) : null;
-    return consumer != null && consumer.drainUntilNanos != null;
+    return consumer != null && consumer.drainUntilNanos != null ? Wait.FOR_MEMORY : Wait.FOR_SHARD;
   }
 
   /** False if the request has to wait; after an exception, for the next leadership. */
@@ -219,12 +245,6 @@ final class RequestHandler {
             .setId(requestId)
             .setRemovals(RemovalQueries.answer(queues, context, query)));
     return true;
-  }
-
-  private boolean letsOthersPass(long queueId) {
-    QueueLeader queue = queues.awake(queueId);
-    return queues.phase(queueId, queue, Act.CANCEL) == Phase.HALTED
-        || (queue != null && (queue.isIn(Phase.RETURNING) || queue.deletion().isAwaitingDebt()));
   }
 
   private static void reply(FrontendSession frontend, long requestId, StatsReply stats) {

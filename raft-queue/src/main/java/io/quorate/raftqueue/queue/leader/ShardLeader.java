@@ -112,6 +112,7 @@ public final class ShardLeader implements ApplyListener {
 
   private void receive(FrontendSession frontend, Work work) {
     frontend.lastBeforeAttached = work.getLastBeforeAttached();
+    frontend.alsoBeforeAttached.addAll(work.getAlsoBeforeAttachedList());
     if (work.hasMemory()) {
       frontend.onMemoryGrant(work.getMemory());
     }

@@ -21,6 +21,7 @@ import io.quorate.raftqueue.queue.SessionState;
 import io.quorate.raftqueue.queue.leader.context.LeaderContext;
 import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -74,6 +75,11 @@ public final class FrontendSession {
    * ack or a requeue is about a delivery from before it attached.
    */
   public long lastBeforeAttached;
+
+  /**
+   * Later operations that are as old, until they are decided. They had waited for their numbers.
+   */
+  public final Set<Long> alsoBeforeAttached = new HashSet<>();
 
   /** Operations up to here were answered: the refused ones are forgotten. */
   public long answered;

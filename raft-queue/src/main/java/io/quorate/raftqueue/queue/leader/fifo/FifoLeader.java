@@ -62,9 +62,6 @@ public final class FifoLeader extends ScheduledQueue
   /** How many delays end in one turn, also if a request waits for all of them. */
   private static final int MAX_RELEASED = 4 * MessageSize.SLICE_MESSAGES;
 
-  /** So many drops are no slice: a queue need not wait with them for the work of other queues. */
-  private static final int FEW_DROPS = 32;
-
   /** What the classic and quorum queues of one leader share. */
   public record Shared(Peeks peeks, StuckQueues stuck, DeadLetters.Budget letterBudget) {}
 
@@ -222,7 +219,7 @@ public final class FifoLeader extends ScheduledQueue
   @Override
   public int maxLeaving() {
     Slices slices = leaders.slices;
-    return slices.hasRoom() ? 2 * slices.size() : Math.min(FEW_DROPS, slices.size());
+    return slices.hasRoom() ? 2 * slices.size() : slices.fewSteps();
   }
 
   /** How many messages a rule may drop in one operation now. */
@@ -403,6 +400,11 @@ public final class FifoLeader extends ScheduledQueue
   }
 
   @Override
+  public boolean worksInSlices() {
+    return isIn(Phase.RETURNING) || states.isReleasing();
+  }
+
+  @Override
   public boolean deliverPending() {
     leaders.turns.deliverAllOf(this);
     boolean waitsForRelease = touched && states.isReleasing() && context.mayDeliver();
@@ -419,7 +421,7 @@ public final class FifoLeader extends ScheduledQueue
   @Override
   public int deliver(int maxSteps) {
     rules.lease.follow(settings());
-    Phase phase = phase(Act.DELIVER);
+    Phase phase = phase(Act.DROP);
     if (phase == Phase.REMNANT) {
       windUp();
     }
@@ -434,8 +436,12 @@ public final class FifoLeader extends ScheduledQueue
     if (!hasSettings()) {
       return 0;
     }
-    consumers.followDrains(leaders.anyNodeDrained);
     Turn turn = beginTurn();
+    if (!admits(Act.DELIVER)) {
+      rules.afterSlice(state.messages(), turn);
+      return 0;
+    }
+    consumers.followDrains(leaders.anyNodeDrained);
     int released = rules.releaseDelayed(state, Math.min(maxSteps, MAX_RELEASED), turn);
     progress += released;
     if (states.isReleasing()) { // messages that are due together are delivered in their order

@@ -180,7 +180,7 @@ final class FifoReleases implements QueueLeader.Releases {
   private void requeue(List<Long> positions, Feedback ofClient) {
     positions.removeIf(position -> !queue.states.unacked().planRequeue(position));
     if (!positions.isEmpty()) {
-      queue.leaders.slices.run(new PlannedRequeue(positions, ofClient));
+      queue.leaders.slices.run(new PlannedRequeue(positions, ofClient), positions.size());
       if (queue.states.unacked().anyPlanned()) {
         isSliced = true;
       }

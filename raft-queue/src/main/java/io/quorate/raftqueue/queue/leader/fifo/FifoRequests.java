@@ -13,7 +13,6 @@ import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.consumers.Consumer;
 import io.quorate.raftqueue.queue.leader.consumers.FrontendSession;
 import io.quorate.raftqueue.queue.leader.consumers.PendingGet;
-import io.quorate.raftqueue.queue.leader.turns.Phase;
 import java.util.List;
 
 /** Answers the requests that are about one classic or quorum queue. */
@@ -37,7 +36,7 @@ public final class FifoRequests {
       }
       case CANCEL -> cancel(queue, frontend, id, request.getCancel());
       case DRAIN -> {
-        if (queue.deliverer.isLoading() || queue.isIn(Phase.RETURNING)) {
+        if (queue.deliverer.isLoading()) {
           return false; // paged out or held back, and ready all the same
         }
         if (queue.touched && queue.anyCanReceive() && !queue.context.mayDeliver()) {
@@ -93,7 +92,8 @@ public final class FifoRequests {
       frontend.refuse(
           requestId,
           Reason.PRECONDITION_FAILED,
-          "too many unacknowledged messages in the shard of this queue: acknowledge some before the next get");
+          "too many unacknowledged messages in the shard of this queue: acknowledge some before the"
+              + " next get");
     } else {
       queue.deliverer.addGet(
           new PendingGet(frontend, requestId, get.getConsumer(), get.getAutoAck()));

@@ -344,9 +344,7 @@ public final class QueueRules {
             || queue.states.hasTooManyLeaving()
             || (held > 0 && held == queue.states.readyCount());
     boolean isAnyDue =
-        lastValues.anyReplaced()
-            || deliveryLimit.anyExceeded()
-            || (!keepsAll && (expiry.anyDue() || length.isExceeded(known, held)));
+        anyOutdated() || (!keepsAll && (expiry.anyDue() || length.isExceeded(known, held)));
     if (isAnyDue && turn.requireLease()) {
       dropDue(messages, keepsAll, held, turn);
     }
@@ -359,10 +357,30 @@ public final class QueueRules {
     consumerTimeout.schedule(turn);
   }
 
-  private void dropDue(QueueMessages messages, boolean keepsAll, long held, Turn turn) {
+  /**
+   * Drops what a slice of a requeue has brought back in vain. These drops take the room of further
+   * slices, and after the last one they would all be due at once.
+   */
+  void afterSlice(QueueMessages messages, Turn turn) {
+    beforeDelivery(messages);
+    if (anyOutdated() && turn.requireLease()) {
+      dropOutdated(messages, turn);
+    }
+  }
+
+  private boolean anyOutdated() {
+    return lastValues.anyReplaced() || deliveryLimit.anyExceeded();
+  }
+
+  private void dropOutdated(QueueMessages messages, Turn turn) {
     QueueSettings settings = turn.settings();
     drop(messages, lastValues.takeReplaced(settings), Reason.REPLACED, turn);
     drop(messages, deliveryLimit.takeExceeded(messages, settings), Reason.DELIVERY_LIMIT, turn);
+  }
+
+  private void dropDue(QueueMessages messages, boolean keepsAll, long held, Turn turn) {
+    QueueSettings settings = turn.settings();
+    dropOutdated(messages, turn);
     if (keepsAll) {
       return;
     }

@@ -177,7 +177,7 @@ public final class Removals {
             .setKeepsLetters(true);
     if (asker instanceof ByRequest client) {
       purge
-          .addAllExceptPositions(queue.states.unacked().positions().toList())
+          .addAllExceptPositions(queue.states.unacked().positionsInUse())
           .setRequest(client.frontend().idInLog(client.request()));
     }
     TrashLabel label = labelOf(asker);

@@ -230,6 +230,11 @@ public interface QueueLeader extends QueueListener {
     return true;
   }
 
+  /** Whether so many messages become ready that the queue needs several bursts for them. */
+  default boolean worksInSlices() {
+    return false;
+  }
+
   /** Whether a consumer or a get could receive a message. */
   default boolean anyCanReceive() {
     return false;

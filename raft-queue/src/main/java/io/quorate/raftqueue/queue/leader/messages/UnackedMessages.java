@@ -144,12 +144,20 @@ public final class UnackedMessages {
     }
   }
 
-  /** A consumer gets a message, or takes it over together with what the log has for it. */
+  /**
+   * A consumer gets a message, or takes it over together with what the log has for it. A requeue
+   * that still waits for its slice is called off.
+   */
   void add(long position, Unacked delivery) {
     InFlight next = new InFlight(State.DELIVERED, delivery, delivery.bytes());
     InFlight before = change(position, next);
     for (int i = 0; before != null && i < MARKS.length; i++) {
       mark(next, MARKS[i], before.has(MARKS[i]));
+    }
+    if (mark(next, Mark.PLANNED, false)) {
+      mark(next, Mark.RETURNING, false);
+      mark(next, Mark.RELEASING, false);
+      mark(next, Mark.RELEASED_AGAIN, false);
     }
   }
 
@@ -364,12 +372,20 @@ public final class UnackedMessages {
     return messages.keySet().stream();
   }
 
-  /** The positions of the messages that a consumer has, or a transaction of another shard. */
-  public Stream<Long> positions() {
-    return messages.entrySet().stream()
-        .filter(
-            one -> one.getValue().state == State.DELIVERED || one.getValue().state == State.HELD)
-        .map(Map.Entry::getKey);
+  /**
+   * The positions of the messages that a consumer has, or a transaction of another shard. Those
+   * that the leader has taken from their consumers belong to the queue again.
+   */
+  public List<Long> positionsInUse() {
+    List<Long> positions = new ArrayList<>(count());
+    messages.forEach(
+        (position, message) -> {
+          if (message.state == State.HELD
+              || (message.state == State.DELIVERED && !message.has(Mark.RETURNING))) {
+            positions.add(position);
+          }
+        });
+    return positions;
   }
 
   // ---- deliveries

@@ -23,7 +23,11 @@ public enum Act {
   PUBLISH(Set.of(), Set.of(SET_ASIDE, REMNANT)),
   /** A transaction relies on the queue, as a source or a target, to take its part of the commit. */
   RESERVE(Set.of(), Set.of(CLOSED, CLOSING)),
-  /** The queue has a turn, in which it delivers and drops messages. */
+  /** The queue has a turn, in which it drops the messages that have returned once too often. */
+  DROP(
+      Set.of(HALTED, PURGING, WITHDRAWING, AWAITING_WITHDRAWAL, SET_ASIDE, CLOSING),
+      Set.of(REMNANT)),
+  /** In that turn it also delivers messages, and follows all its rules. */
   DELIVER(
       Set.of(HALTED, PURGING, WITHDRAWING, AWAITING_WITHDRAWAL, RETURNING, SET_ASIDE, CLOSING),
       Set.of(REMNANT)),
@@ -40,6 +44,8 @@ public enum Act {
   PURGE(Set.of(HALTED, PURGING, WITHDRAWING), Set.of(CLOSED, SET_ASIDE)),
   /** A client declares the queue again, or deletes it. */
   REDEFINE(Set.of(HALTED, PURGING, WITHDRAWING, CLOSING), Set.of(CLOSED, REMNANT)),
+  /** A consumer takes what is ready, and gives up the rest of its credit. */
+  DRAIN(Set.of(HALTED, PURGING, WITHDRAWING, RETURNING), Set.of(CLOSED)),
   /** A client makes any other request, such as for figures. */
   INSPECT(Set.of(HALTED, PURGING, WITHDRAWING), Set.of(CLOSED)),
   /** A client ends a consumer. */
@@ -79,6 +85,7 @@ public enum Act {
       case GET, ROOM -> USE;
       case PURGE -> PURGE;
       case REDECLARE, DELETE -> REDEFINE;
+      case DRAIN -> DRAIN;
       case CANCEL -> CANCEL;
       default -> INSPECT;
     };

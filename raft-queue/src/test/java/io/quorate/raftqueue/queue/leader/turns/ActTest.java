@@ -18,6 +18,7 @@ class ActTest {
   @CsvSource({
     "PUBLISH,   ......rr..",
     "RESERVE,   .r......r.",
+    "DROP,      d.ddd.drd.",
     "DELIVER,   d.dddddrd.",
     "COMPARE,   ..dd......",
     "WITHDRAW,  r.r...r...",
@@ -25,6 +26,7 @@ class ActTest {
     "USE,       drdd..rr..",
     "PURGE,     drdd..r...",
     "REDEFINE,  drdd...rd.",
+    "DRAIN,     drdd.d....",
     "INSPECT,   drdd......",
     "CANCEL,    d.dd......",
     "HAND_OVER, ......r...",
