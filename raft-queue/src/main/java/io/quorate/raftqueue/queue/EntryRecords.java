@@ -14,11 +14,11 @@ import io.quorate.raftqueue.api.records.RecordKind;
 import io.quorate.raftqueue.api.records.RecordSink;
 import io.quorate.raftqueue.queue.Ledger.Item;
 import io.quorate.raftqueue.queue.storage.Column;
+import io.quorate.raftqueue.queue.storage.SparedPositions;
 import io.quorate.raftqueue.stream.StreamState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.NavigableSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -128,7 +128,7 @@ public final class EntryRecords {
   }
 
   /** Call it before the purge. It makes one record for each range between the spared positions. */
-  void onPurging(QueueState queue, Purge purge, NavigableSet<Long> spared) {
+  void onPurging(QueueState queue, Purge purge, SparedPositions spared) {
     long from = queue.messages().firstFrom(0);
     if (!sink.isOn() || from < 0 || from > purge.getUpToPosition()) {
       return;
@@ -136,7 +136,7 @@ public final class EntryRecords {
     Disposal disposal = purge.getLabel().getDisposal();
     List<String> texts =
         purge.hasLabel() && !disposal.getIsForever() ? textsOf(disposal) : List.of();
-    for (long kept : spared.subSet(from, true, purge.getUpToPosition(), true)) {
+    for (long kept : spared.in(from, purge.getUpToPosition() + 1).toArray()) {
       addRange(RecordKind.PURGED, queue.id(), from, kept, texts);
       from = kept + 1;
     }

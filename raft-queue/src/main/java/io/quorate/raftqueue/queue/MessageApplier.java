@@ -25,10 +25,10 @@ import io.quorate.raftqueue.queue.Ledger.Item;
 import io.quorate.raftqueue.queue.ShardState.Outcome;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageStore;
+import io.quorate.raftqueue.queue.storage.SparedPositions;
 import io.quorate.raftqueue.stream.StreamState;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableSet;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Applies the operations that add messages to a queue, change them, or remove them. */
@@ -488,7 +488,7 @@ final class MessageApplier {
   void applyPurge(Purge purge) {
     QueueState queue = reachMessages(purge.getQueueId());
     if (queue != null) {
-      NavigableSet<Long> unacked = new TreeSet<>(purge.getExceptPositionsList());
+      List<Long> unacked = new ArrayList<>(purge.getExceptPositionsList());
       state.holds().addPositions(queue.id(), unacked);
       if (!purge.getKeepsLetters()) { // else they stay with all other letters, and need no list
         for (long chunk : queue.messages().chunksWith(Column.HISTORY)) { // they were acked before
@@ -498,7 +498,7 @@ final class MessageApplier {
       if (purge.getLabel().getDisposal().getIsForever()) {
         state.erasures().addAll(queue, timeMs);
       }
-      long purged = exits.purge(queue, purge, unacked);
+      long purged = exits.purge(queue, purge, SparedPositions.of(unacked));
       if (purge.hasRequest()) {
         addResult(purge.getRequest(), purged);
       }

@@ -10,7 +10,7 @@ import io.quorate.log.v1.TrashLabel;
 import io.quorate.raftqueue.api.catalog.DropLimits;
 import io.quorate.raftqueue.operation.LimitCodec;
 import io.quorate.raftqueue.queue.storage.MessageStore;
-import java.util.NavigableSet;
+import io.quorate.raftqueue.queue.storage.SparedPositions;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,7 +86,7 @@ final class MessageExits {
   }
 
   /** Removes all messages up to the position of a purge except some, and returns their number. */
-  long purge(QueueState queue, Purge purge, NavigableSet<Long> spared) {
+  long purge(QueueState queue, Purge purge, SparedPositions spared) {
     state.records().onPurging(queue, purge, spared);
     if (purge.hasLabel() && queue.stream() == null) {
       state.trash().addPurged(purge.getLabel(), queue, purge.getUpToPosition(), spared);

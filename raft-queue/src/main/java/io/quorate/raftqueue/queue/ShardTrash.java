@@ -12,6 +12,7 @@ import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageCollector;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import io.quorate.raftqueue.queue.storage.SparedPositions;
 import io.quorate.raftqueue.stream.SegmentHolders;
 import io.quorate.raftqueue.stream.StreamState;
 import java.util.Collection;
@@ -20,7 +21,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -88,7 +88,7 @@ public final class ShardTrash {
   // ---- apply
 
   /** Keeps what a purge is about to remove. Letters stay in their queue. */
-  void addPurged(TrashLabel label, QueueState queue, long upTo, NavigableSet<Long> except) {
+  void addPurged(TrashLabel label, QueueState queue, long upTo, SparedPositions except) {
     keep(label, queue, upTo, except, Column.DEAD_LETTER, false);
   }
 
@@ -98,14 +98,14 @@ public final class ShardTrash {
    */
   void addDeleted(TrashLabel label, QueueState queue, boolean wasMoving, int level) {
     Column leftOut = level >= Release.LEVEL_5 ? Column.HISTORY : Column.DEAD_LETTER;
-    keep(label, queue, Long.MAX_VALUE, Collections.emptyNavigableSet(), leftOut, wasMoving);
+    keep(label, queue, Long.MAX_VALUE, SparedPositions.NONE, leftOut, wasMoving);
   }
 
   private void keep(
       TrashLabel label,
       QueueState queue,
       long upTo,
-      NavigableSet<Long> except,
+      SparedPositions except,
       Column leftOut,
       boolean wasMoving) {
     Disposal disposal = queue.disposalWith(label);

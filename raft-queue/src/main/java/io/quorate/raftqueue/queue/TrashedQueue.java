@@ -9,8 +9,8 @@ import io.quorate.log.v1.TrashSummary;
 import io.quorate.raftqueue.digest.Digest;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import io.quorate.raftqueue.queue.storage.SparedPositions;
 import io.quorate.raftqueue.stream.StreamState;
-import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -235,7 +235,7 @@ public final class TrashedQueue {
   private long removeUpTo(long position) {
     long before = remaining();
     if (stream == null) {
-      messages.purge(position, Collections.emptyNavigableSet());
+      messages.purge(position, SparedPositions.NONE);
       messages.endRemoval();
     } else if (position < stream.nextOffset()) {
       stream.retain(Retain.newBuilder().setFirstOffset(position).build());

@@ -107,7 +107,7 @@ public final class MessageRanges {
     List<Long> kept = range.getPositionsList();
     if (range.getFromPosition() <= 1) { // whole chunks at a time: the queue may have been purged
       long first = kept.isEmpty() ? range.getToPosition() : kept.get(0);
-      copy.purge(first - 1, Collections.emptyNavigableSet());
+      copy.purge(first - 1, SparedPositions.NONE);
     }
     for (long position : positions(copy, range.getFromPosition(), range.getToPosition())) {
       if (Collections.binarySearch(kept, position) < 0) {

@@ -2,9 +2,7 @@ package io.quorate.raftqueue.queue.storage;
 
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.digest.Digest;
-import java.util.Collections;
 import java.util.List;
-import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -400,8 +398,7 @@ public final class QueueMessages {
    *
    * @param leftOut messages with a value in this column are not taken
    */
-  public void addPurgedOf(
-      QueueMessages source, long upTo, NavigableSet<Long> except, Column leftOut) {
+  public void addPurgedOf(QueueMessages source, long upTo, SparedPositions except, Column leftOut) {
     for (Chunk original : source.index.all()) {
       Chunk chunk = original.copyFor(this);
       add(chunk);
@@ -415,8 +412,8 @@ public final class QueueMessages {
     endRemoval();
   }
 
-  private static boolean isWithin(Chunk chunk, long upTo, NavigableSet<Long> except) {
-    return chunk.limit() - 1 <= upTo && except.subSet(chunk.first, chunk.limit()).isEmpty();
+  private static boolean isWithin(Chunk chunk, long upTo, SparedPositions except) {
+    return chunk.limit() - 1 <= upTo && !except.anyIn(chunk.first, chunk.limit());
   }
 
   /** Removes a message; false if it is gone. {@link #endRemoval} has to follow. */
@@ -549,12 +546,14 @@ public final class QueueMessages {
    *
    * @return the number of messages removed
    */
-  public long purge(long upTo, NavigableSet<Long> except) {
+  public long purge(long upTo, SparedPositions except) {
     return purge(upTo, except, false);
   }
 
-  /** As {@link #purge(long, NavigableSet)}, and it can spare all letters without listing them. */
-  public long purge(long upTo, NavigableSet<Long> except, boolean keepsLetters) {
+  /**
+   * As {@link #purge(long, SparedPositions)}, and it can spare all letters without listing them.
+   */
+  public long purge(long upTo, SparedPositions except, boolean keepsLetters) {
     long before = count;
     Chunk chunk = index.fromOn(0);
     while (chunk != null && chunk.first <= upTo) {
@@ -611,7 +610,7 @@ public final class QueueMessages {
 
   /** The queue is deleted. */
   void delete() {
-    purge(Long.MAX_VALUE, Collections.emptyNavigableSet());
+    purge(Long.MAX_VALUE, SparedPositions.NONE);
     totals.digest.add(-nextPosition * digestOfPosition);
   }
 

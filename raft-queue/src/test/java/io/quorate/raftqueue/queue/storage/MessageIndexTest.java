@@ -91,7 +91,7 @@ class MessageIndexTest {
     }
     int before = model.size();
     model.keySet().removeIf(position -> position <= upTo && !except.contains(position));
-    assertThat(queue.purge(upTo, except)).isEqualTo(before - model.size());
+    assertThat(queue.purge(upTo, SparedPositions.of(except))).isEqualTo(before - model.size());
   }
 
   private static void compare(

@@ -7,7 +7,6 @@ import io.quorate.log.v1.ChunkRecord;
 import io.quorate.log.v1.SnapshotRecord;
 import io.quorate.message.v1.Message;
 import java.io.IOException;
-import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -33,7 +32,7 @@ class UnknownBodiesTest {
     assertThat(unknown.bodyBytes()).isEqualTo(7);
     assertThat(unknown.unmeasuredBytes()).isEqualTo(560);
 
-    unknown.purge(3, Collections.emptyNavigableSet());
+    unknown.purge(3, SparedPositions.NONE);
     assertThat(unknown.bodyBytes()).isEqualTo(7);
     assertThat(unknown.unmeasuredBytes()).isZero();
   }
