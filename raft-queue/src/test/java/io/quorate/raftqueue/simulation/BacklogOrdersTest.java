@@ -41,6 +41,7 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -124,6 +125,53 @@ class BacklogOrdersTest implements SteppedShard.Disk {
     if (order != Order.PEEKS) {
       assertThat(diskTrips).as("reads are gathered").isLessThan(expected.size() / 20);
     }
+  }
+
+  /** Each read takes three steps, and in each step a hundred further messages fall due. */
+  @Test
+  void aSlowDiskKeepsUpWithMessagesThatFallDueAllTheTime() {
+    random = new Random(1);
+    shard = new SteppedShard(Set.of(1), false, this::onEvent, 0, this);
+    client = shard.frontend(1).client;
+    fill(Order.DELAYS, false);
+    Worker worker = new Worker(MESSAGES);
+
+    for (int step = 1; step <= SPREAD_MS / STEP_MS; step++) {
+      passTimeWithoutDisk();
+      if (step % 3 == 0) {
+        runDisk();
+        shard.settle();
+      }
+      worker.ack(MESSAGES);
+    }
+
+    assertThat(received.stream().filter(position -> position > 0).count())
+        .isGreaterThan(MESSAGES * 9 / 10);
+  }
+
+  @Test
+  void aMessageThatComesDuringAReadDoesNotOvertakeOneThatWasDue() {
+    random = new Random(1);
+    shard = new SteppedShard(Set.of(1), false, this::onEvent, 0, this);
+    client = shard.frontend(1).client;
+    fill(Order.DELAYS, false);
+    Worker worker = new Worker(2 * MESSAGES);
+    while (diskTasks.isEmpty()) {
+      passTimeWithoutDisk();
+    }
+    for (int step = 0; step < SPREAD_MS / STEP_MS; step++) {
+      passTimeWithoutDisk();
+    }
+
+    Enqueue.Builder later = enqueue(Order.PLAIN, MESSAGES + 1L);
+    published.put(MESSAGES + 1L, later.getMessage());
+    client.publish(later, 1, outcome -> {});
+    for (int step = 0; step < 100; step++) {
+      settle();
+      worker.ack(MESSAGES);
+    }
+
+    assertThat(received).hasSize(MESSAGES + 1).endsWith(MESSAGES + 1L);
   }
 
   @AfterEach
@@ -323,10 +371,15 @@ class BacklogOrdersTest implements SteppedShard.Disk {
   // ---- time and the disk
 
   private void passTime() {
+    passTimeWithoutDisk();
+    settle();
+  }
+
+  private void passTimeWithoutDisk() {
     nowMs += STEP_MS;
     shard.setTime(nowMs);
     shard.timeouts().stream().filter(ms -> ms <= 2 * SPREAD_MS).sorted().forEach(shard::endTimeout);
-    settle();
+    shard.settle();
   }
 
   private void settle() {

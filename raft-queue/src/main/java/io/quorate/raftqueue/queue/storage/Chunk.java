@@ -91,6 +91,9 @@ final class Chunk {
   /** The last sweep of {@link IdleChunks} that leaves it in memory. */
   int keptUntil;
 
+  /** How many looks of the {@link PageCompactor} are left until it counts as settled. */
+  byte looksUntilSettled;
+
   /** Whether a snapshot refers to it: {@link MessageIndex#writable} copies it before a change. */
   boolean captured;
 
@@ -128,6 +131,7 @@ final class Chunk {
     reading = other.reading;
     damaged = other.damaged;
     keptUntil = other.keptUntil;
+    looksUntilSettled = other.looksUntilSettled;
   }
 
   /** A copy that replaces it. */
@@ -413,6 +417,7 @@ final class Chunk {
       slots[slot] = null;
     }
     count--;
+    looksUntilSettled = 2; // the next one may come at once
     bytes -= size(slot);
     digest -= digest(slot);
   }

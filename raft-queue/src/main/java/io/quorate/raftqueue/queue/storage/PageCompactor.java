@@ -26,6 +26,9 @@ final class PageCompactor {
   private final PageWriter writer;
   private final Deque<ChunkKey> thinChunks = new ArrayDeque<>();
 
+  /** When the chunks last came a look closer to being settled. */
+  private @Nullable Long lookedNanos;
+
   /** The latest one. */
   private @Nullable PageErasure erasure;
 
@@ -64,11 +67,23 @@ final class PageCompactor {
       return;
     }
     totals.mayHaveThinChunks = false;
+    boolean isLook =
+        lookedNanos == null || room.nowNanos() - lookedNanos >= Pages.Room.SETTLED_NANOS;
+    if (isLook) {
+      lookedNanos = room.nowNanos();
+    }
     for (QueueMessages queue : queues) {
       Chunk head = queue.index().after(-1); // consumers are about to empty it
       for (Chunk chunk : queue.index().all()) {
+        if (isLook && chunk.looksUntilSettled > 0) {
+          chunk.looksUntilSettled--;
+        }
         if (chunk != head && isThin(chunk)) {
           totals.mayHaveThinChunks = true;
+          // A backlog that leaves in a scattered order would be written again after each third.
+          if (chunk.looksUntilSettled > 0 && !room.isScarce()) {
+            continue;
+          }
           left -= chunk.bytes;
           if (left < 0) {
             return;

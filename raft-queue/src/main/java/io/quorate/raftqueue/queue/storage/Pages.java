@@ -4,6 +4,7 @@ import io.quorate.log.v1.PageRecord;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -170,7 +171,10 @@ public interface Pages extends AutoCloseable {
    * @param isScarce whether even a small gain is worth a copy
    * @param nowNanos of a monotonic clock
    */
-  record Room(long bytes, long freeBytes, boolean isScarce, long nowNanos) {}
+  record Room(long bytes, long freeBytes, boolean isScarce, long nowNanos) {
+    /** A file or a chunk that has shrunk within this time may be about to lose the rest. */
+    public static final long SETTLED_NANOS = TimeUnit.SECONDS.toNanos(8);
+  }
 
   /** Chooses the files for {@link #extentsToMove}, and returns the bytes of their used records. */
   default long planCompaction(Room room) {

@@ -52,6 +52,9 @@ public final class Deliverer implements ReadOrder {
   /** A get waits for memory between one and two such times, which is well before it expires. */
   private static final long GET_WAIT_MS = 5_000;
 
+  /** A damaged page can make a load take any time. */
+  private static final long MAX_DEFERRAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final FifoLeader queue;
   private final ArrayDeque<PendingGet> gets = new ArrayDeque<>(1);
   private final ArrayDeque<PendingCancel> cancels = new ArrayDeque<>(1);
@@ -59,6 +62,11 @@ public final class Deliverer implements ReadOrder {
 
   /** Whether the next message is being read from its page. */
   private boolean loading;
+
+  /** While {@link #defersDelays}, the queue's next position when the load began; otherwise 0. */
+  private long loadedBelow;
+
+  private long loadBeganNanos;
 
   /** Room for the next message, at most one claim for each node. */
   private final List<DeliveryRoom.Claim> claims = new ArrayList<>(0);
@@ -155,7 +163,7 @@ public final class Deliverer implements ReadOrder {
    * counts in {@link #heldBack} instead.
    */
   boolean deliverReady(QueueState state, int maxSteps, Turn turn) {
-    boolean isAwaited = deliverWhilePossible(state, maxSteps, turn);
+    boolean isAwaited = deliverWhilePossible(state, maxSteps, Long.MAX_VALUE, turn);
     endTurnOfSlots(isAwaited && !metShortage);
     if (claims.isEmpty()) {
       return isAwaited || awaitsSlots();
@@ -168,13 +176,43 @@ public final class Deliverer implements ReadOrder {
     return (isAwaited && !metShortage) || awaitsGrant() || awaitsSlots();
   }
 
-  private boolean deliverWhilePossible(QueueState state, int maxSteps, Turn turn) {
+  /**
+   * Whether delays that have passed since a load began still hold their messages back. Each could
+   * put an unread message before those that were read, and only a few would leave for each read.
+   */
+  boolean defersDelays() {
+    return loadedBelow > 0;
+  }
+
+  /**
+   * Delivers what is in memory while {@link #defersDelays}, and ends that unless the next message
+   * is still being read, or waits for the watermark. Returns its steps.
+   */
+  int deliverLoaded(QueueState state, int maxSteps, Turn turn) {
+    // A message that was published during the load must not overtake one that was due before.
+    boolean isAwaited = deliverWhilePossible(state, maxSteps, loadedBelow, turn);
+    boolean goesOn = isAwaited && (loading || waitsForWatermark());
+    if (!goesOn || queue.context.nanoTime() - loadBeganNanos > MAX_DEFERRAL_NANOS) {
+      loadedBelow = 0;
+    }
+    return steps;
+  }
+
+  /**
+   * @param end unless it is {@code Long.MAX_VALUE}, only messages before it leave, none is loaded,
+   *     and no client is told that the queue is empty
+   */
+  private boolean deliverWhilePossible(QueueState state, int maxSteps, long end, Turn turn) {
+    boolean isPartial = end != Long.MAX_VALUE;
     steps = 0;
     metShortage = false;
     Dispatch dispatch = queue.dispatch();
     QueueMessages messages = state.messages();
     while (dispatch.anyCanReceive(queue) || firstGet() != null) {
       long position = dispatch.first(queue, messages);
+      if (isPartial && (position < 0 || position >= end)) {
+        return false;
+      }
       if (position == MessageGroups.PAUSED) {
         queue.context.schedule(queue::touch, 1);
         return true;
@@ -201,9 +239,8 @@ public final class Deliverer implements ReadOrder {
       }
       QueuedMessage message = messages.get(position);
       if (message == null) {
-        if (!loading && mayLoad(dispatch, messages, position)) {
-          loading = true;
-          queue.load(messages, position, this, () -> loading = false);
+        if (!loading && !isPartial && mayLoad(dispatch, messages, position)) {
+          load(state, position);
         }
         return true;
       }
@@ -213,6 +250,15 @@ public final class Deliverer implements ReadOrder {
       queue.context.state().store().onTaken(messages, position, this);
     }
     return false;
+  }
+
+  private void load(QueueState state, long position) {
+    loading = true;
+    if (queue.states.nextReleaseMs() != Long.MAX_VALUE) {
+      loadedBelow = state.nextPosition();
+      loadBeganNanos = queue.context.nanoTime();
+    }
+    queue.load(state.messages(), position, this, () -> loading = false);
   }
 
   @Override

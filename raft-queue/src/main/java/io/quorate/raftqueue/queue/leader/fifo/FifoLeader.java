@@ -442,16 +442,22 @@ public final class FifoLeader extends ScheduledQueue
       return 0;
     }
     consumers.followDrains(leaders.anyNodeDrained);
+    int sent = 0;
+    if (deliverer.defersDelays()) {
+      rules.beforeDelivery(state.messages());
+      sent = deliverer.deliverLoaded(state, maxSteps, turn);
+    }
     int released = rules.releaseDelayed(state, Math.min(maxSteps, MAX_RELEASED), turn);
     progress += released;
     if (states.isReleasing()) { // messages that are due together are delivered in their order
       touch();
-      return released;
+      return sent + released;
     }
     rules.beforeDelivery(state.messages());
-    rules.afterDelivery(state.messages(), deliverer.deliverReady(state, maxSteps, turn), turn);
+    rules.afterDelivery(
+        state.messages(), deliverer.deliverReady(state, maxSteps - sent, turn), turn);
     deadLetters.forward(state.messages(), turn);
-    return released + deliverer.steps();
+    return sent + released + deliverer.steps();
   }
 
   /** The turn of a remnant: its consumers and all but its letters go as with any deleted queue. */

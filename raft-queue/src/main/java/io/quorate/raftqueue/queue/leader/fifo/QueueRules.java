@@ -239,7 +239,8 @@ public final class QueueRules {
   int releaseDelayed(QueueState state, int max, Turn turn) {
     delays.continueCancellations(state);
     retries.shorten(state.messages(), turn, queue.leaders.slices);
-    if (queue.states.nextReleaseMs() == Long.MAX_VALUE && !queue.states.isReleasing()) {
+    if (queue.deliverer.defersDelays()
+        || (queue.states.nextReleaseMs() == Long.MAX_VALUE && !queue.states.isReleasing())) {
       return 0;
     }
     QueueMessages messages = state.messages();

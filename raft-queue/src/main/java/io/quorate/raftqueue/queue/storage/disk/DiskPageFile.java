@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -33,9 +32,6 @@ final class DiskPageFile implements Pages.PageFile {
 
   /** No file is compacted to free less, unless that is most of it. */
   private static final long MIN_GAIN_BYTES = 256 << 10;
-
-  /** A file that has lost a record within this time may be about to lose the others. */
-  private static final long SETTLED_NANOS = TimeUnit.SECONDS.toNanos(8);
 
   /** Forces a file to disk. */
   interface Force {
@@ -174,7 +170,7 @@ final class DiskPageFile implements Pages.PageFile {
     }
     long gain = unusedBytes();
     long length = gain + usedBytes;
-    boolean hasSettled = room.nowNanos() - shrunkNanos >= SETTLED_NANOS;
+    boolean hasSettled = room.nowNanos() - shrunkNanos >= Pages.Room.SETTLED_NANOS;
     return (sealed && gain > length * 3 / 4)
         || (!room.isScarce() && bytesReadInVain.get() > 2 * length)
         || (gain >= MIN_GAIN_BYTES

@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -551,6 +552,31 @@ class DiskPagesTest {
     }
     assertThat(files(pages)).isEmpty();
     assertThat(damage).isEmpty();
+  }
+
+  @Test
+  void writesThinChunksAgainOnlyOnceTheyHaveStoppedShrinking() {
+    for (int i = 1; i <= 1_000; i++) {
+      publish(i, 1L);
+    }
+    pageEverything();
+
+    for (int tenth = 0; tenth < 8; tenth++) {
+      for (int i = 1 + tenth; i <= 1_000; i += 10) {
+        ack(1, i);
+      }
+      assertThat(plansCompaction(10 * tenth, false)).as("after tenth %s", tenth).isFalse();
+    }
+
+    assertThat(plansCompaction(71, false)).as("in a round that follows at once").isFalse();
+    assertThat(plansCompaction(72, true)).as("on a low disk").isTrue();
+    assertThat(plansCompaction(80, false)).isTrue();
+  }
+
+  private boolean plansCompaction(long atSeconds, boolean isScarce) {
+    long nanos = TimeUnit.SECONDS.toNanos(atSeconds);
+    state.store().planCompaction(new Pages.Room(Long.MAX_VALUE, Long.MAX_VALUE, isScarce, nanos));
+    return state.store().isCompacting();
   }
 
   @Test
