@@ -74,9 +74,7 @@ record MaintenanceTasks(
   }
 
   private void tick() {
-    if (catalog.replica().hasPendingRequests()) {
-      catalog.replica().resendRequests();
-    }
+    catalog.replica().resendIfStalled();
     balancer.tick();
     lateNodes.tick();
     shards.streams().tick();

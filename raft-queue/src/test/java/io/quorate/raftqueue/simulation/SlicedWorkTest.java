@@ -34,10 +34,13 @@ class SlicedWorkTest {
   /** What the two windows of a node admit, each of which can be exceeded by a slice. */
   private static final int MAX_STEPS_IN_ROUND = 6 * SLICE;
 
-  private CrowdedShard crowd = newShard(false);
+  /** The tests that end queues have longer slices, so that several ends fit into one. */
+  private static final int QUEUES_SLICE = 8 * SLICE;
 
-  private static CrowdedShard newShard(boolean isAutoDelete) {
-    CrowdedShard made = new CrowdedShard(isAutoDelete, 0, SLICE, Long.MAX_VALUE);
+  private CrowdedShard crowd = newShard(false, SLICE);
+
+  private static CrowdedShard newShard(boolean isAutoDelete, int slice) {
+    CrowdedShard made = new CrowdedShard(isAutoDelete, 0, slice, Long.MAX_VALUE);
     made.shard.defineQueues(1, NEIGHBOUR);
     return made;
   }
@@ -456,18 +459,18 @@ class SlicedWorkTest {
 
   @Test
   void theAutoDeleteQueuesOfALostNodeGo() {
-    crowd = newShard(true);
+    crowd = newShard(true, QUEUES_SLICE);
     hold(200);
 
     loseNode2();
-    finishBesideNeighbour(1, MAX_STEPS_IN_ROUND);
+    finishBesideNeighbour(1, 6 * QUEUES_SLICE);
 
     assertThat(count(Operation.KindCase.CLOSE_QUEUE)).isEqualTo(200);
   }
 
   @Test
   void theAutoDeleteQueuesOfAClientShareEntries() {
-    crowd = newShard(true);
+    crowd = newShard(true, QUEUES_SLICE);
     for (Holder holder : hold(200)) {
       holder.handle().cancel();
     }
@@ -479,13 +482,13 @@ class SlicedWorkTest {
     runRounds(10);
 
     assertThat(count(Operation.KindCase.CLOSE_QUEUE)).isBetween(20L, 100L);
-    finishBesideNeighbour(2, MAX_STEPS_IN_ROUND);
+    finishBesideNeighbour(2, 6 * QUEUES_SLICE);
     assertThat(count(Operation.KindCase.CLOSE_QUEUE)).isEqualTo(200);
   }
 
   @Test
   void theFirstConsumersOfAutoDeleteQueuesShareEntries() {
-    crowd = newShard(true);
+    crowd = newShard(true, SLICE);
     LongStream.rangeClosed(1, 200).forEach(id -> crowd.new Holder(2, id, 1));
 
     runRounds(10);
@@ -495,10 +498,11 @@ class SlicedWorkTest {
 
   @Test
   void theQueuesOfADeletedVirtualHostGo() {
+    crowd = newShard(false, QUEUES_SLICE);
     hold(200);
 
     LongStream.rangeClosed(1, 200).forEach(crowd.shard::deleteDefinition);
-    finishBesideNeighbour(1, MAX_STEPS_IN_ROUND);
+    finishBesideNeighbour(1, 6 * QUEUES_SLICE);
 
     assertThat(count(Operation.KindCase.DELETE_QUEUE)).isEqualTo(200);
   }

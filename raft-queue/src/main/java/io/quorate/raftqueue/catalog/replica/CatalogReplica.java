@@ -200,14 +200,30 @@ public final class CatalogReplica implements ReplicatedState {
     return !pending.isEmpty() || !questions.isEmpty();
   }
 
-  /** Sends the pending requests again: after a change of the leader, and periodically. */
+  /**
+   * Called periodically. A leader that works off a long line would propose each copy too, so
+   * nothing is sent while the line moves. A lost request stops the line when it is the first.
+   */
+  public void resendIfStalled() {
+    if (!pending.hasMovedOn() && !pending.isEmpty()) {
+      resendRequests();
+    } else if (!questions.isEmpty()) {
+      background.execute(this::resendQuestions);
+    }
+  }
+
+  /** Sends the pending requests again, as after a change of the leader. */
   public void resendRequests() {
     // Not on the caller's thread: it may be one of the group's, which must not propose.
     background.execute(
         () -> {
           pending.requests().forEach(callbacks.get()::sendToLeader);
-          questions.requests().forEach(callbacks.get()::sendToLeader);
+          resendQuestions();
         });
+  }
+
+  private void resendQuestions() {
+    questions.requests().forEach(callbacks.get()::sendToLeader);
   }
 
   /** Handles the leader's reply to a request of this node. */

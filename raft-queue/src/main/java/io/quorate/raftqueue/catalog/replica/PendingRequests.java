@@ -39,6 +39,9 @@ final class PendingRequests {
   private final ConcurrentSkipListMap<Long, Pending> byId = new ConcurrentSkipListMap<>();
   private long lastId;
 
+  /** The first pending request at the last call of {@link #hasMovedOn}; 0 if there was none. */
+  private long firstAtLastLook;
+
   PendingRequests(int node, long incarnation) {
     this.node = node;
     this.incarnation = incarnation;
@@ -67,6 +70,14 @@ final class PendingRequests {
 
   boolean isEmpty() {
     return byId.isEmpty();
+  }
+
+  /** Whether the request that was the first at the last call has been answered since. */
+  synchronized boolean hasMovedOn() {
+    Map.Entry<Long, Pending> first = byId.firstEntry();
+    long earlier = firstAtLastLook;
+    firstAtLastLook = first == null ? 0 : first.getKey();
+    return earlier != 0 && earlier != firstAtLastLook;
   }
 
   /** In order of their numbers. */

@@ -33,6 +33,9 @@ final class ProposalBatcher {
   /** The shards cannot read the catalog while it applies an entry. */
   private static final int ENTRY_REQUESTS = 512;
 
+  /** All but declarations count as so many requests, since they also cause work in the shards. */
+  private static final int REMOVAL_WEIGHT = 8;
+
   /** Maximum size of one request: a proposal, and the fields that number it. */
   private static final int REQUEST_BYTES = LocalCatalog.MAX_PROPOSAL_BYTES + 64;
 
@@ -150,12 +153,14 @@ final class ProposalBatcher {
   private List<Waiting> takeBatch() {
     List<Waiting> batch = new ArrayList<>();
     long bytes = 0;
+    int requests = 0;
     Waiting next;
-    while (batch.size() < ENTRY_REQUESTS && (next = waiting.peek()) != null) {
+    while (requests < ENTRY_REQUESTS && (next = waiting.peek()) != null) {
       bytes += next.request().getEntry().size();
       if (!batch.isEmpty() && bytes > ENTRY_BYTES) {
         break;
       }
+      requests += next.isDeclaration() ? 1 : REMOVAL_WEIGHT;
       batch.add(waiting.remove());
     }
     return batch;

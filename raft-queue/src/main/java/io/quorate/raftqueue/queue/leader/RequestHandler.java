@@ -34,6 +34,9 @@ final class RequestHandler {
   /** A request takes as long as so many messages. */
   private static final int REQUEST_STEPS = 16;
 
+  /** The same for one that ends a consumer or a queue, with what its reply sets off. */
+  private static final int END_STEPS = 128;
+
   /** What a request waits for decides which later requests wait behind it. */
   private enum Wait {
     /** All of them wait. */
@@ -70,7 +73,7 @@ final class RequestHandler {
       return;
     }
     Set<Long> passed = new HashSet<>();
-    int left = Math.max(1, queues.slices.size() / REQUEST_STEPS);
+    int left = queues.slices.size();
     boolean isAnyServed = false;
     for (Iterator<Request> all = frontend.requests.iterator(); all.hasNext(); ) {
       Request request = all.next();
@@ -78,7 +81,7 @@ final class RequestHandler {
       if (request.getAfterSequence() > frontend.appliedSequence()) {
         return;
       }
-      if (left == 0) {
+      if (left <= 0) {
         if (isAnyServed) {
           queues.turns.scheduleNextBurst();
         }
@@ -91,7 +94,7 @@ final class RequestHandler {
         all.remove();
         onServed(frontend, request);
         isAnyServed = true;
-        left--;
+        left -= stepsOf(request);
         continue;
       }
       switch (waitOf(frontend, request)) {
@@ -100,12 +103,16 @@ final class RequestHandler {
         }
         case FOR_LOG -> {
           passed.add(queueId);
-          left--;
+          left -= stepsOf(request);
         }
         case FOR_QUEUE -> passed.add(queueId);
         case FOR_MEMORY -> {}
       }
     }
+  }
+
+  private static int stepsOf(Request request) {
+    return request.hasCancel() || request.hasDelete() ? END_STEPS : REQUEST_STEPS;
   }
 
   private void onServed(FrontendSession frontend, Request request) {

@@ -64,13 +64,23 @@ class ProposalBatcherTest {
   }
 
   @Test
-  void manyRequestsTakeSeveralEntries() {
+  void manyDeclarationsTakeSeveralEntries() {
+    ExchangeDefinition exchange =
+        new ExchangeDefinition("/", "e", "direct", true, false, false, Map.of());
+
+    assertThat(entriesFor(1_001, new CatalogChange.DeclareExchange(exchange)))
+        .containsExactly(1, 512, 488);
+  }
+
+  @Test
+  void anEntryHasFewerRemovals() {
+    assertThat(entriesFor(151, new CatalogChange.DeleteQueue(1))).containsExactly(1, 64, 64, 22);
+  }
+
+  private List<Integer> entriesFor(int requests, CatalogChange change) {
     List<Runnable> background = new ArrayList<>();
     ProposalBatcher batcher = new ProposalBatcher(() -> 1, background::add);
-    CatalogProposal small =
-        CatalogProposal.newBuilder()
-            .setOperation(CatalogOperation.newBuilder().setConnectionClosed("owner"))
-            .build();
+    CatalogProposal small = new LocalCatalog(queue -> {}).propose(change);
     // The requests arrive while the first entry is in flight.
     RaftGroup slow =
         (RaftGroup)
@@ -78,7 +88,7 @@ class ProposalBatcherTest {
                 RaftGroup.class.getClassLoader(),
                 new Class<?>[] {RaftGroup.class},
                 (proxy, method, arguments) -> {
-                  for (int id = 2; entries.isEmpty() && id <= 1_001; id++) {
+                  for (int id = 2; entries.isEmpty() && id <= requests; id++) {
                     batcher.propose(group, request(id, small.toByteString()), replies::add);
                   }
                   return method.invoke(group, arguments);
@@ -89,9 +99,9 @@ class ProposalBatcherTest {
       background.remove(0).run();
     }
 
-    assertThat(entries)
-        .extracting(entry -> CatalogCodec.decodeEntry(ByteBuffer.wrap(entry)).size())
-        .containsExactly(1, 512, 488);
+    return entries.stream()
+        .map(entry -> CatalogCodec.decodeEntry(ByteBuffer.wrap(entry)).size())
+        .toList();
   }
 
   @Test

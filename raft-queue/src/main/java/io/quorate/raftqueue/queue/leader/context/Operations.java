@@ -12,7 +12,7 @@ import java.util.List;
 public final class Operations {
 
   /** The end of a queue takes as long as so many messages, with its change of the catalog. */
-  private static final int QUEUE_END_STEPS = 32;
+  private static final int QUEUE_END_STEPS = 256;
 
   private Operations() {}
 
