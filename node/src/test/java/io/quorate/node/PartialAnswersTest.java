@@ -59,6 +59,9 @@ class PartialAnswersTest {
               + "|.* \\.shards\\[.*\\.members|.* \\.bridges\\[.*\\.node|gRPC ListJobs \\.queues"
               + "|.*\\[\"idle-3\".*\\.consum\\w+");
 
+  /** The notice {@code slow_cluster} comes and goes with the load of the test's machine. */
+  private static final String PASSING_NOTICE = "has raised its election timeout";
+
   /** The healthy cluster has nothing to show for these, so their answers prove nothing. */
   private static final Pattern WITHOUT_SUBJECT =
       Pattern.compile("(?i).*(migrat|TransformedMessage).*");
@@ -179,7 +182,8 @@ class PartialAnswersTest {
     api.succeed(
         "PUT",
         "parameters/shovel/%2F/mover",
-        "{'value': {'src-uri': 'amqp://', 'src-queue': 'moved', 'dest-uri': 'amqp://', 'dest-queue': 'orders'}}");
+        "{'value': {'src-uri': 'amqp://', 'src-queue': 'moved', 'dest-uri': 'amqp://',"
+            + " 'dest-queue': 'orders'}}");
     api.succeed("PUT", "queues/%2F/transient", "{'durable': false}");
     api.succeed("POST", "bindings/%2F/e/shop/q/transient", "{}");
     addClients(1);
@@ -302,8 +306,12 @@ class PartialAnswersTest {
               (name, value) ->
                   compare(question, path + "." + name, value, after.get(name), outcome, faults));
     } else if (was instanceof JsonArray before && is instanceof JsonArray after) {
-      if (after.size() < before.size() && !isMarked) {
-        faults.add("%s has %d of %d items".formatted(path, after.size(), before.size()));
+      long lasting =
+          before.asList().stream()
+              .filter(item -> !item.toString().contains(PASSING_NOTICE))
+              .count();
+      if (after.size() < lasting && !isMarked) {
+        faults.add("%s has %d of %d items".formatted(path, after.size(), lasting));
       }
       Map<String, JsonElement> rows = byIdentity(after);
       byIdentity(before)

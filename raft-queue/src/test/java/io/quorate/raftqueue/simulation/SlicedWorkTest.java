@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -426,12 +427,19 @@ class SlicedWorkTest {
     crowd.shard.timeouts().stream().filter(ms -> ms <= 2_000).forEach(crowd.shard::endTimeout);
     List<Long> ready = new ArrayList<>();
 
-    for (long id : List.of(1L, NEIGHBOUR)) {
-      var unused =
-          crowd.client(1).requests().stats(queue(id)).thenAccept(one -> ready.add(one.ready()));
-    }
+    List<CompletableFuture<Void>> replies =
+        Stream.of(1L, NEIGHBOUR)
+            .map(
+                id ->
+                    crowd
+                        .client(1)
+                        .requests()
+                        .stats(queue(id))
+                        .thenAccept(one -> ready.add(one.ready())))
+            .toList();
     crowd.settle();
 
+    assertThat(replies).allMatch(CompletableFuture::isDone);
     assertThat(ready).containsExactly(0L, 100_000L);
   }
 
