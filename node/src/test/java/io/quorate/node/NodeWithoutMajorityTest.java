@@ -44,7 +44,9 @@ class NodeWithoutMajorityTest {
         assertThat(api.status("GET", path)).as(path).isEqualTo(200);
       }
       assertThat(quorate.succeed("shard list")).contains("catalog");
-      assertThat(api.send("GET", "queues", "").body()).contains("reaches no majority");
+      assertThat(api.send("GET", "queues", "").body())
+          .contains("reaches no majority")
+          .doesNotContain("--key");
       String key = " --key " + nodes.operatorKey(1);
       Map.of(
               "vhost list",

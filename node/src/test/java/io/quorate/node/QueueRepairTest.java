@@ -136,7 +136,8 @@ class QueueRepairTest {
     api.succeed(
         "PUT",
         "parameters/shovel/%2F/waits",
-        "{'value': {'src-uri': 'amqp://', 'src-queue': 'shoveled', 'dest-uri': 'amqp://', 'dest-queue': 'shoveled.to'}}");
+        "{'value': {'src-uri': 'amqp://', 'src-queue': 'shoveled', 'dest-uri': 'amqp://',"
+            + " 'dest-queue': 'shoveled.to'}}");
     await(() -> channel.consumerCount("shoveled") == 1);
     assertThat(channel.messageCount("shoveled")).isEqualTo(1);
     quorate.succeed("queue resume shoveled");
@@ -200,9 +201,9 @@ class QueueRepairTest {
     assertThat(quorate.fail("message move chosen chosen.to --position 5,4,2,1,99"))
         .contains(
             "moved 2 messages of queue chosen to queue chosen.to",
-            "skipped 1: a consumer has it",
-            "skipped 2: it is not in the queue",
-            "skipped 99: it is not in the queue");
+            "skipped position 1: a consumer has it",
+            "skipped position 2: it is not in the queue",
+            "skipped position 99: it is not in the queue");
 
     channel.basicAck(taken.getEnvelope().getDeliveryTag(), false);
     assertThat(drain("chosen.to")).containsExactly("moved", "delayed");
@@ -228,9 +229,9 @@ class QueueRepairTest {
     assertThat(quorate.fail("message retry dead --all"))
         .contains(
             "retried 1 message of queue dead: 1 to work",
-            "skipped 2: it has never been a dead letter",
-            "skipped 3: no queue 'gone'",
-            "skipped 4: it was published with its header x-death");
+            "skipped position 2: it has never been a dead letter",
+            "skipped position 3: no queue 'gone'",
+            "skipped position 4: it was published with its header x-death");
 
     GetResponse retried = channel.basicGet("work", true);
     assertThat(retried.getEnvelope().getExchange()).isEqualTo("amq.direct");
@@ -421,7 +422,8 @@ class QueueRepairTest {
                 user.succeed("POST", route("mine", "move"), "{'positions': [1], 'to': 'mine.to'}")))
         .isEqualTo(
             JsonParser.parseString(
-                "{messages: 1, targets: {'mine.to': 1}, skipped: [], skipped_total: 0, last_position: 1}"));
+                "{messages: 1, targets: {'mine.to': 1}, skipped: [], skipped_total: 0,"
+                    + " last_position: 1}"));
   }
 
   @Test

@@ -41,8 +41,12 @@ record MaintenanceResource(Services services) implements Routes.Resource {
 
   record NodeHealth(int id, String name, boolean reachable, String state, String version) {}
 
+  /**
+   * @param available whether it has a leader and a majority. A leader notices their loss only later
+   */
   record GroupHealth(
       int id,
+      boolean available,
       @Nullable Integer leader,
       @Nullable Long term,
       @Nullable Long commitIndex,
@@ -96,7 +100,8 @@ record MaintenanceResource(Services services) implements Routes.Resource {
   }
 
   private ClusterHealthView health(List<Shard> groups) {
-    GetStatusResponse status = services.summary().of(groups);
+    ClusterSummary summary = services.summary();
+    GetStatusResponse status = summary.of(groups);
     return new ClusterHealthView(
         EnumNames.of(status.getHealth()),
         status.getProblemsList(),
@@ -104,7 +109,7 @@ record MaintenanceResource(Services services) implements Routes.Resource {
         status.getNamedProblemsList(),
         status.getNodesToLose(),
         status.getNodesList().stream().map(this::nodeHealth).toList(),
-        groups.stream().map(MaintenanceResource::groupHealth).toList(),
+        groups.stream().map(group -> groupHealth(group, summary.isAvailable(group))).toList(),
         status.getDisksList(),
         status.getUnknownDisksList());
   }
@@ -115,7 +120,7 @@ record MaintenanceResource(Services services) implements Routes.Resource {
         node.getId(), services.name(node.getId()), node.getReachable(), state, node.getVersion());
   }
 
-  private static GroupHealth groupHealth(Shard group) {
+  private static GroupHealth groupHealth(Shard group, boolean isAvailable) {
     List<ReplicaHealth> replicas = new ArrayList<>();
     for (Replica one : group.getReplicasList()) {
       Long behind =
@@ -125,6 +130,7 @@ record MaintenanceResource(Services services) implements Routes.Resource {
     Integer leader = group.hasLeader() ? group.getLeader() : null;
     return new GroupHealth(
         group.getId(),
+        isAvailable,
         leader,
         group.hasTerm() ? group.getTerm() : null,
         group.hasCommitIndex() ? group.getCommitIndex() : null,

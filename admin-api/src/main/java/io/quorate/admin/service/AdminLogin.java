@@ -73,8 +73,18 @@ public final class AdminLogin {
   private static final long LEASE_MS = 5_000;
 
   private static final String CUT_OFF =
-      "cannot check the login: this node reaches no majority, and may lack the latest users; use"
-          + " another node, ask for the status, or use the operator key (--key) on its machine";
+      "this node reaches no majority, so it cannot check the login; use another node";
+
+  private static final String CUT_OFF_AT_COMMAND_LINE =
+      CUT_OFF + ", ask for the status, or use the operator key (--key) on its machine";
+
+  /**
+   * How a call ends at a node without a majority.
+   *
+   * @param leftMs the time until the client gives up
+   * @param refusal the reason that it gets before that
+   */
+  private record Patience(LongSupplier leftMs, String refusal) {}
 
   private static final UserDefinition OPERATOR_USER =
       new UserDefinition(
@@ -110,19 +120,24 @@ public final class AdminLogin {
    */
   public CompletableFuture<UserDefinition> authorize(
       Client client, String call, Operation operation) {
-    return authorize(client, call, operation, () -> Long.MAX_VALUE);
+    return authorize(client, call, operation, new Patience(() -> Long.MAX_VALUE, CUT_OFF));
   }
 
   /**
-   * For a client with a deadline. A node without a majority refuses it before that, so that it
-   * learns the reason.
+   * For a client of gRPC, such as the command line. A node without a majority refuses it before its
+   * deadline, so that it learns the reason.
    *
    * @param leftMs the time until the client gives up
    */
   public CompletableFuture<UserDefinition> authorize(
       Client client, String call, Operation operation, LongSupplier leftMs) {
+    return authorize(client, call, operation, new Patience(leftMs, CUT_OFF_AT_COMMAND_LINE));
+  }
+
+  private CompletableFuture<UserDefinition> authorize(
+      Client client, String call, Operation operation, Patience patience) {
     Right right = operation.right();
-    return authenticate(client, call, operation, leftMs)
+    return authenticate(client, call, operation, patience)
         .thenApply(
             user -> {
               if (right.isOf(user)) {
@@ -137,7 +152,7 @@ public final class AdminLogin {
   }
 
   private CompletableFuture<UserDefinition> authenticate(
-      Client client, String call, Operation operation, LongSupplier leftMs) {
+      Client client, String call, Operation operation, Patience patience) {
     String header = client.header();
     if (header != null && header.startsWith(Credentials.OPERATOR)) {
       // the token would work for everyone who reads it on its way
@@ -156,20 +171,23 @@ public final class AdminLogin {
     long version = broker.catalog().accessVersion(); // first: the user is as new, or newer
     CompletableFuture<UserDefinition> known = find(client, call, login);
     return known
-        .thenCompose(user -> catchUp(operation, leftMs.getAsLong()))
+        .thenCompose(user -> catchUp(operation, patience))
         .thenCompose(
             latest ->
                 broker.catalog().accessVersion() == version ? known : find(client, call, login));
   }
 
-  private CompletableFuture<Void> catchUp(Operation operation, long leftMs) {
+  private CompletableFuture<Void> catchUp(Operation operation, Patience patience) {
+    long leftMs = patience.leftMs().getAsLong();
     return switch (operation.catalogNeed()) {
       case CURRENT -> broker.refreshCatalog();
       case LEASED ->
           CurrentCatalog.await(broker)
               .orTimeout(Math.min(LEASE_MS, leftMs / 4 * 3), TimeUnit.MILLISECONDS)
               .exceptionallyCompose(
-                  cutOff -> RefusedException.future(RefusedException.Reason.UNAVAILABLE, CUT_OFF))
+                  cutOff ->
+                      RefusedException.future(
+                          RefusedException.Reason.UNAVAILABLE, patience.refusal()))
               .thenApply(current -> null);
       case RECENT ->
           CurrentCatalog.await(broker)

@@ -392,7 +392,8 @@ public final class ClusterSummary {
         && replica.getAppliedIndex() + ClusterStatus.MAX_LAG_ENTRIES >= group.getCommitIndex();
   }
 
-  private boolean isAvailable(Shard group) {
+  /** Whether a group has a leader, and a majority of its voters replies. */
+  public boolean isAvailable(Shard group) {
     return group.hasLeader() && Redundancy.isMajority(voters(group), node -> answers(group, node));
   }
 

@@ -87,6 +87,14 @@ public final class MessageSearch {
                       ? find(query, other)
                       : completedFuture(some));
     }
+    return found.thenApply(all -> requireVhost(query.vhost(), all));
+  }
+
+  /** The records of a virtual host outlast it, so only an empty result is refused. */
+  private Stories requireVhost(String vhost, Stories found) {
+    if (found.stories().isEmpty() && !vhost.isEmpty() && services.catalog().vhost(vhost) == null) {
+      throw new RefusedException(RefusedException.Reason.NOT_FOUND, "no vhost '" + vhost + "'");
+    }
     return found;
   }
 

@@ -150,7 +150,8 @@ final class MessageRepair {
                   one ->
                       out.println(
                           PlainText.printable(
-                              "skipped %d: %s".formatted(one.getPosition(), one.getText()))));
+                              "skipped position %d: %s"
+                                  .formatted(one.getPosition(), one.getText()))));
           if (advice != null) {
             out.println(PlainText.printable(advice));
           }
