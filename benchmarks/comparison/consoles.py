@@ -29,7 +29,7 @@ OVERVIEW = [
     PULSE,
     ("overview?" + HISTORY, 5),
     ("quorate/v1/cluster", 5),
-    ("quorate/v1/queue-problems?busiest=true", 10),
+    ("quorate/v1/queue-problems?busiest=false", 10),
 ]
 QUEUES = [
     PULSE,

@@ -1,3 +1,4 @@
+import { Lock } from 'lucide-preact'
 import { render } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { type Me, hasTag, logOut, useSession } from './data/api'
@@ -18,13 +19,17 @@ import { useRoute } from './route'
 import { Routing } from './pages/routing'
 import { Trash } from './pages/trash'
 import { UndoBar } from './pages/undo'
-import { menu, titleOf } from './screens'
+import { lackedTags, menu, titleOf } from './screens'
 import { Button, Empty, Freshness, PageHeader, Shell } from './ui'
 import './plain'
 import './styles/index.css'
 
 function Screen({ names, me }: { names: string[]; me: Me }) {
   const [name = 'overview', ...rest] = names
+  const tags = lackedTags(name, (tag) => hasTag(me, tag))
+  if (tags) {
+    return <><PageHeader title={titleOf(name)!} /><Empty icon={Lock} title={`This page needs the tag ${tags.join(' or ')}.`}>An administrator can give it to your user.</Empty></>
+  }
   switch (name) {
     case 'overview':
       return <Overview me={me} />

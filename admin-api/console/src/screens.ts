@@ -33,13 +33,21 @@ const GROUPS: Record<string, Screen[]> = {
   ],
 }
 
-export const titleOf = (screen: string) => Object.values(GROUPS).flat().find((one) => one.name === screen)?.title
+const find = (screen: string) => Object.values(GROUPS).flat().find((one) => one.name === screen)
+
+export const titleOf = (screen: string) => find(screen)?.title
+
+/** The tags of which a user needs one to see a screen; missing if the user may see it. */
+export function lackedTags(screen: string, hasTag: (tag: string) => boolean) {
+  const tags = find(screen)?.tags
+  return tags?.some(hasTag) ? undefined : tags
+}
 
 /** The screens that a user may see. */
 export const menu = (current: string, hasTag: (tag: string) => boolean): MenuGroup[] =>
   Object.entries(GROUPS)
     .map(([title, screens]) => ({
       title,
-      items: screens.filter((one) => one.tags?.some(hasTag) ?? true).map((one) => ({ ...one, href: link(one.name), isCurrent: one.name === current })),
+      items: screens.filter((one) => !lackedTags(one.name, hasTag)).map((one) => ({ ...one, href: link(one.name), isCurrent: one.name === current })),
     }))
     .filter((group) => group.items.length > 0)

@@ -1,4 +1,4 @@
-import { api, button, cluster, expect, test } from './fixtures.js'
+import { amend, api, button, cluster, expect, test } from './fixtures.js'
 
 const rowOf = (page, node) => page.getByRole('table', { name: 'Nodes' }).getByRole('row').nth(node)
 
@@ -20,6 +20,13 @@ test('a leader moves, and a node is drained and resumed', async ({ page, open, c
   await button(page, 'Resume … node 3').click()
   await button(page, 'Resume').click()
   await expect(button(page, 'Drain … node 3')).toBeVisible()
+})
+
+test('the memory of a node is its use, and what is left for messages', async ({ page, open }) => {
+  await amend(page, '**/api/nodes', (nodes) => nodes.map((node) => ({ ...node, mem_used: 253 * 2 ** 20, mem_limit: 603 * 2 ** 20 })))
+  await open('cluster')
+
+  await expect(rowOf(page, 1).getByRole('cell').filter({ hasText: /^\d+ MiB/ })).toHaveText(['253 MiB', '350 MiB'])
 })
 
 test('the queues on a filling disk are listed', async ({ page, open, check }) => {

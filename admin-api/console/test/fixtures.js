@@ -43,6 +43,14 @@ export async function submit(page, name) {
 /** Changes the replies of a route on their way to the page. */
 export const amend = (page, route, change) => page.route(route, async (request) => request.fulfill({ json: change(await (await request.fetch()).json()) }))
 
+/** Keeps the requests of a route from the node until `release` is called. */
+export async function hold(page, route) {
+  let release
+  const released = new Promise((resolve) => (release = resolve))
+  await page.route(route, (request) => released.then(() => request.continue()))
+  return { release }
+}
+
 export const test = base.extend({
   // eslint-disable-next-line no-empty-pattern -- Playwright reads the needs of a fixture from this pattern.
   baseURL: async ({}, use) => use((await cluster.node(HOME)).api),

@@ -1,5 +1,5 @@
 // Long lists, and the addresses of pages.
-import { api, button, expect, test } from './fixtures.js'
+import { api, button, expect, hold, test } from './fixtures.js'
 
 const names = (prefix, count) => Array.from({ length: count }, (_, i) => prefix + String(i).padStart(4, '0'))
 
@@ -24,6 +24,41 @@ test('all rows of a filter are selected and deleted, also those out of sight', a
   await button(page, 'Delete …').click()
   await button(page, 'Delete 150 queues').click()
   await expect(page.getByText('No queues match the filter.')).toBeVisible()
+})
+
+test('a selection ends with its filter, also while "Select all" loads', async ({ page, open }) => {
+  await declare([...names('left.', 3), ...names('right.', 3)])
+  await open('queues?filter=left.')
+  const [all, rows] = [await hold(page, /page_size=500/), await hold(page, /filter=right/)]
+  await page.getByLabel('Select all queues').check()
+
+  await page.getByRole('searchbox').fill('right.')
+  await expect(page.getByLabel('Select left.0000')).toBeDisabled()
+  await expect(page.getByLabel('Select all queues')).not.toBeChecked()
+  const late = page.waitForEvent('requestfinished', (request) => request.url().includes('page_size=500'))
+  all.release()
+  await late
+  rows.release()
+
+  await page.getByLabel('Select right.0001').check()
+  await expect(page.getByRole('group', { name: 'Selected queues' }).locator('strong')).toHaveText('1 selected')
+})
+
+test('the overview counts the problems of all queues, or says that it does not', async ({ page, open, connect }) => {
+  const queues = names('waiting.', 700)
+  await declare(queues)
+  const channel = await connect()
+  for (const queue of [...queues, 'waiting.0699']) {
+    channel.sendToQueue(queue, Buffer.from('job'))
+  }
+  await channel.waitForConfirms()
+  const attention = page.getByRole('region', { name: 'Needs attention' })
+  await open('overview')
+  await expect(attention).toContainText(/No consumer 700 queues with 701 messages\s*waiting\.0699 /)
+
+  await declare(names('many.', 5000))
+  await expect(attention).toContainText(/No consumer at least \d+ queues with \d+ messages\s*waiting\.0699 /)
+  await expect(attention).toContainText('only the busiest and the longest ones are examined')
 })
 
 test('a list of 5,000 queues has and asks for only the rows in sight, and Back returns to them', async ({ page, open }) => {

@@ -221,7 +221,7 @@ test('dead letters are paged, retried, moved and deleted, and names stay text', 
   await api('POST', 'quorate/v1/queues/%2F/dead/messages/delete', { positions: [4] })
   await button(page, 'Move 2 messages').click()
   await expect(text(page, String.raw`1 message to <b>parked\u202e\u0007txt`)).toBeVisible()
-  await expect(text(page, 'Skipped 4: it is not in the queue')).toBeVisible()
+  await expect(text(page, 'Skipped the message at position 4: it is not in the queue')).toBeVisible()
   await check('repair-result')
   await button(page, 'Close').click()
 

@@ -1,5 +1,5 @@
 // What the console shows while its node, or the leader of a queue, does not reply.
-import { HOME, amend, api, button, cluster, expect, logIn, row, test, tile } from './fixtures.js'
+import { HOME, amend, api, button, cluster, expect, hold, logIn, row, test, tile } from './fixtures.js'
 
 const OTHERS = [1, 2, 3].filter((node) => node !== HOME)
 
@@ -148,4 +148,25 @@ test('a silent shard makes the list of messages old, and never empty', async ({ 
   await button(page, 'Delete 1 message').click()
   await button(page, 'Close').click()
   await expect(page.locator('summary code')).toHaveText(['two', 'three'])
+})
+
+test('a node without a majority says so, leads nothing, and shows no old problems of queues', async ({ page, open, connect }) => {
+  await fillElsewhere(connect, 'stranded')
+  await api('PUT', 'quorate/v1/groups/0/leader', { node: HOME })
+  await open('overview')
+  const attention = page.getByRole('region', { name: 'Needs attention' })
+  await expect(attention).toContainText('stranded')
+  // The page is not old until this request fails.
+  const problems = await hold(page, '**/queue-problems*')
+
+  await cluster.kill(OTHERS[0])
+  await cluster.freeze(OTHERS[1])
+  await expect(page.getByText('No replicated queue can be used through this node')).toBeVisible()
+  await expect(page.getByRole('region', { name: 'Nodes' }).getByRole('listitem')).toHaveText([/leads 0 of/, /leads 0 of/, /leads 0 of/])
+  await expect(attention).not.toContainText('stranded')
+  problems.release()
+
+  await open('queues')
+  await expect(page.getByRole('alert').first()).toContainText(/^this node reaches no majority, so it cannot check the login; use another node/i)
+  await expect(page.getByRole('main')).not.toContainText('--key')
 })

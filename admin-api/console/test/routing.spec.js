@@ -179,6 +179,9 @@ test('the clients of a queue lead to the stories of its messages', async ({ page
   await page.getByLabel('Value').fill(id)
   await page.keyboard.press('Enter')
   await expect(page.getByText(`Expired by the time to live of queue '${queue}' (message-ttl), and was dropped.`)).toBeVisible()
+  await page.getByLabel('Virtual host').fill('Shop')
+  await page.keyboard.press('Enter')
+  await expect(page.getByRole('alert')).toHaveText("no vhost 'Shop'")
 })
 
 test('a story ends in the trash', async ({ page, open, connect, check }) => {

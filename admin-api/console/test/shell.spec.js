@@ -96,6 +96,11 @@ test('a user without further tags sees no empty group, and an overview without t
   await expect(navigation(page).getByRole('list')).toHaveCount(3)
   await expect(navigation(page).getByText('Administer')).toBeHidden()
   await expect(page.getByRole('region', { name: 'Nodes' })).toBeHidden()
+  for (const [screen, tags] of [['access', 'administrator'], ['cluster', 'monitoring'], ['policies', 'policymaker'], ['bridges', 'policymaker or monitoring']]) {
+    await page.goto('/#/' + screen)
+    await expect(page.getByText(`This page needs the tag ${tags}.`)).toBeVisible()
+    await expect(page.getByRole('main').getByRole('button')).toHaveCount(0)
+  }
   await page.goto('/#/nowhere')
   await expect(page.getByText('There is no such page.')).toBeVisible()
   await check('no-such-page')

@@ -1,4 +1,4 @@
-import { api, button, cluster, expect, logIn, test } from './fixtures.js'
+import { api, button, cluster, expect, hold, logIn, test } from './fixtures.js'
 
 const bar = (page) => page.getByRole('group', { name: 'Last removal' })
 const report = (page) => bar(page).getByRole('listitem')
@@ -38,13 +38,64 @@ test('each deleted queue returns with its bindings and arguments, also an empty 
   await button(page, 'Delete 3 queues').click()
   await button(page, 'Undo').click()
 
-  await expect(bar(page)).toContainText('Restored 3 of 3 in full.')
+  await expect(bar(page)).toContainText('Restored 3 of 3 queues in full.')
   await expect(report(page)).toHaveText(['three.<b>empty: The queue is back.', 'three.bound: The queue is back, with 1 binding.', 'three.full: 3 of 3 messages are back.'])
   await expect(button(page, 'Undo')).toHaveCount(0)
   await check('undo')
   await expectReady(channel, 'three.full', 3)
   expect((await api('GET', 'queues/%2F/three.bound')).arguments).toMatchObject({ 'x-max-length': 7 })
   expect(await api('GET', 'bindings/%2F/e/amq.topic/q/three.bound')).toHaveLength(1)
+})
+
+test('a purge says that later messages go too, and then how many have gone', async ({ page, open, connect }) => {
+  const channel = await connect()
+  await fill(channel, 'filling', 29)
+  await open('queues/%2F/filling')
+  await button(page, 'Purge …').click()
+  await expect(dialog(page)).toContainText('Messages that arrive in the meantime are removed too.')
+  await fill(channel, 'filling', 100)
+  await button(page, 'Purge 29 messages').click()
+
+  await expect(bar(page)).toContainText('Purged 129 messages of queue filling.')
+  await button(page, 'Undo').click()
+  await expect(bar(page)).toContainText('Restored 129 of 129 messages.')
+})
+
+test('Escape stops the deletion of several queues, and those that are gone can return', async ({ page, open }) => {
+  await api('POST', 'definitions/%2F', { queues: Array.from({ length: 10 }, (_, i) => ({ name: `halted.${i}`, durable: true, arguments: {} })) })
+  const left = async () => (await api('GET', 'queues?filter=halted.&columns=name')).length
+  await open('queues?filter=halted.')
+  await selectAll(page, 10)
+  const deletions = await hold(page, /halted\.[2-9]\?offer-undo/)
+  await button(page, 'Delete …').click()
+  await button(page, 'Delete 10 queues').click()
+  await expect(dialog(page)).toContainText('2 of 10 queues …')
+
+  await page.keyboard.press('Escape')
+  await page.keyboard.press('Escape')
+  await expect(button(dialog(page), 'Stop')).toBeVisible()
+  deletions.release()
+
+  await expect(bar(page)).toContainText('Stopped. The node has confirmed the deletion of 6 of 10 queues.')
+  expect(await left()).toBe(4)
+  await button(page, 'Undo').click()
+  await expect(bar(page)).toContainText('Restored 6 of 6 queues in full.')
+  expect(await left()).toBe(10)
+})
+
+test('a dialog stays open during an action that cannot be stopped', async ({ page, open, connect }) => {
+  await fill(await connect(), 'single', 1)
+  await open('queues/%2F/single')
+  const purge = await hold(page, '**/contents?*')
+  await button(page, 'Purge …').click()
+  await button(page, 'Purge 1 message').click()
+  await expect(button(page, 'Cancel')).toBeDisabled()
+
+  await page.keyboard.press('Escape')
+  await expect(dialog(page)).toContainText('In progress …')
+  purge.release()
+  await expect(bar(page)).toContainText('Purged 1 message of queue single.')
+  await expect(dialog(page)).toHaveCount(0)
 })
 
 test('a purge leaves a queue of the same name in another virtual host alone', async ({ page, open, connect }) => {
@@ -81,7 +132,7 @@ test('a purge that is refused for one queue can be undone for the other', async 
   await expect(dialog(page)).toContainText('as far as the trash has room')
   await permit('mine')
   await button(page, 'Purge 4 messages').click()
-  await expect(bar(page)).toContainText('the purge of 1 of 3 queues')
+  await expect(bar(page)).toContainText('the purge of 1 of 3 queues, with 2 messages.')
   await expectReady(channel, 'part.mine', 0)
   await button(page, 'Undo').click()
 
@@ -172,14 +223,14 @@ test('a virtual host returns with all its queues, and without an earlier purge',
   await button(page, 'Restore … shop').click()
   await button(page, 'Restore').click()
 
-  await expect(bar(page)).toContainText('Restored 4 of 4 in full.')
+  await expect(bar(page)).toContainText('Restored 4 of 4 parts of the virtual host in full.')
   await expect.poll(async () => (await api('GET', 'queues/shop')).map((queue) => queue.messages)).toEqual([0, 1, 1, 1])
 
   await page.goto('/#/access')
   await button(page, 'Delete … shop').click()
   await button(page, 'Delete').click()
   await button(page, 'Undo').click()
-  await expect(bar(page)).toContainText('Restored 4 of 4 in full.')
+  await expect(bar(page)).toContainText('Restored 4 of 4 parts of the virtual host in full.')
   await expect(report(page).first()).toHaveText('shop: The virtual host is back.')
 })
 

@@ -4,7 +4,7 @@ import { Concerns, HealthLine, Notices, clusterConcerns } from './concerns'
 import { Definitions } from './definitions'
 import { bytes, count, duration, plural } from '../format'
 import { NodeState } from './nodes'
-import { Badge, Button, Dialog, Form, Irreversible, Meter, Notice, PageHeader, Problem, Scrolling, Section, Table } from '../ui'
+import { Badge, Button, Dialog, Form, Irreversible, Notice, PageHeader, Problem, Scrolling, Section, Table } from '../ui'
 import { link } from '../route'
 
 type Group = ClusterHealth['groups'][number]
@@ -48,8 +48,7 @@ function Leader({ group, onError }: { group: Group; onError: (error: Error | und
     setWanted(undefined)
   }
   return (
-    <select aria-label={`Leader of ${nameOf(group)}`} value={String(wanted ?? group.leader ?? '')} disabled={wanted !== undefined} onChange={(e) => move(Number(e.currentTarget.value))}>
-      {group.leader === undefined && <option value="">none</option>}
+    <select aria-label={`Leader of ${nameOf(group)}`} value={String(wanted ?? group.leader)} disabled={wanted !== undefined} onChange={(e) => move(Number(e.currentTarget.value))}>
       {group.replicas.map((replica) => <option key={replica.node} value={String(replica.node)} disabled={!replica.reachable}>node {replica.node}</option>)}
     </select>
   )
@@ -64,6 +63,8 @@ function Replica({ group, node }: { group: Group; node: number }) {
     return <span class="quiet">no replica</span>
   } else if (!replica.reachable) {
     return <Badge severity="critical">unreachable</Badge>
+  } else if (!group.available) {
+    return <Badge severity="degraded">waits</Badge>
   } else if (replica.behind! > 1000) {
     return <Badge severity="degraded">{count(replica.behind!)} entries behind</Badge>
   }
@@ -120,7 +121,9 @@ export function Cluster({ me }: { me: Me }) {
           columns={[
             { name: 'Node', cell: (node) => node.name },
             { name: 'State', cell: (node) => <NodeState node={node} /> },
-            { name: 'Memory', number: true, wide: true, cell: (node) => { const one = figures(node.name); return one?.mem_used === undefined ? '–' : <>{bytes(one.mem_used)} of {bytes(one.mem_limit!)}<Meter value={one.mem_used} max={one.mem_limit!} /></> } },
+            { name: 'Memory', number: true, wide: true, cell: (node) => { const one = figures(node.name); return one?.mem_used === undefined ? '–' : bytes(one.mem_used) } },
+            // the limit is the present use, plus what messages may still take
+            { name: 'Memory left for messages', number: true, wide: true, cell: (node) => { const one = figures(node.name); return one?.mem_used === undefined ? '–' : bytes(one.mem_limit! - one.mem_used) } },
             { name: 'Free disk', number: true, wide: true, cell: (node) => { const one = figures(node.name); return one?.disk_free === undefined ? '–' : bytes(one.disk_free) } },
             { name: 'Runs for', number: true, wide: true, cell: (node) => { const one = figures(node.name); return one?.uptime === undefined ? '–' : duration(one.uptime / 1000) } },
             { name: 'Version', wide: true, cell: (node) => node.version || '–' },
@@ -139,8 +142,8 @@ export function Cluster({ me }: { me: Me }) {
             {
               name: 'Leader',
               cell: (group) =>
-                mayChange && !isSingle ? <Leader group={group} onError={setError} />
-                : group.leader === undefined ? <Badge severity="critical">none</Badge>
+                !group.available ? <Badge severity="critical">none</Badge>
+                : mayChange && !isSingle ? <Leader group={group} onError={setError} />
                 : `node ${group.leader}`,
             },
             ...(cluster.value?.nodes ?? []).map((node) => ({ name: `Node ${node.id}`, cell: (group: Group) => <Replica group={group} node={node.id} /> })),

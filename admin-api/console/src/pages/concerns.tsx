@@ -65,7 +65,11 @@ export const Notices = ({ cluster }: { cluster: ClusterHealth | undefined }) => 
   <>{cluster?.named_problems.filter((one) => one.severity === 'info').map((one) => <Notice key={one.text} severity="info">{capitalize(one.text)}</Notice>)}</>
 )
 
-function verdict({ health, nodes, nodes_to_lose: spare }: ClusterHealth) {
+/** Whether no shard works, as far as the node that has replied can see. */
+export const isAllDown = ({ health, groups }: ClusterHealth) => health === 'unavailable' && groups.every((group) => group.id < 0 || !group.available)
+
+function verdict(cluster: ClusterHealth) {
+  const { health, nodes, nodes_to_lose: spare } = cluster
   const margin = spare === 0 ? 'No node may fail.' : `Clients continue if ${plural(spare, 'node')} fail${spare === 1 ? 's' : ''}.`
   switch (health) {
     case 'ok':
@@ -73,7 +77,7 @@ function verdict({ health, nodes, nodes_to_lose: spare }: ClusterHealth) {
     case 'degraded':
       return `The cluster works, but needs attention. ${margin}`
     default:
-      return 'Some queues cannot be used.'
+      return isAllDown(cluster) ? 'No replicated queue can be used through this node, because it reaches no shard with a leader and a majority.' : 'Some queues cannot be used.'
   }
 }
 

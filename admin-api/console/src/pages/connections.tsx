@@ -21,15 +21,18 @@ export const State = ({ connection: { state } }: { connection: Connection }) => 
 
 export function Closing({ connections, onClose }: { connections: Connection[]; onClose: (isDone: boolean) => void }) {
   const [reason, setReason] = useState('')
+  const [tried, setTried] = useState(0)
   const run = async () => {
-    await forEach(connections, client, (one) => change('delete', '/connections/{connection}', { path: { connection: one.name }, headers: reason ? { 'X-Reason': reason } : {} }))
+    setTried(0)
+    const headers: Record<string, string> = reason ? { 'X-Reason': reason } : {}
+    await forEach(connections, client, (one) => change('delete', '/connections/{connection}', { path: { connection: one.name }, headers }).finally(() => setTried((old) => old + 1)))
     onClose(true)
   }
   return (
     <Dialog title={`Close ${nameOf(connections)}?`} onClose={() => onClose(false)}>
       <p>Unacknowledged messages are requeued. Most clients connect again at once.</p>
       <Irreversible />
-      <Form action={run} danger submit={connections.length === 1 ? 'Close connection' : `Close ${plural(connections.length, 'connection')}`} onCancel={() => onClose(false)}>
+      <Form action={run} progress={`${count(tried)} of ${plural(connections.length, 'connection')}`} danger submit={connections.length === 1 ? 'Close connection' : `Close ${plural(connections.length, 'connection')}`} onCancel={() => onClose(false)}>
         <Text label="Reason, for the client" value={reason} onValue={setReason} placeholder="Closed via management API" pattern="[ -~]*" title="letters, digits and punctuation of ASCII" />
       </Form>
     </Dialog>

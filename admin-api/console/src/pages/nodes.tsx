@@ -23,7 +23,7 @@ export function NodeState({ node }: { node: Member }) {
 function Shards({ node, groups }: { node: Member; groups: ClusterHealth['groups'] }) {
   const roles = groups.filter((group) => group.id >= 0).map((group) => {
     const replica = group.replicas.find((one) => one.node === node.id)
-    return { id: group.id, role: !replica ? 'none' : !replica.reachable ? 'unreachable' : group.leader === node.id ? 'leader' : 'follower' }
+    return { id: group.id, role: !replica ? 'none' : !replica.reachable ? 'unreachable' : group.available && group.leader === node.id ? 'leader' : 'follower' }
   })
   const held = roles.filter((one) => one.role !== 'none').length
   return (

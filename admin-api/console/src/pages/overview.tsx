@@ -95,7 +95,7 @@ export function Overview({ me }: { me: Me }) {
       {totals?.object_totals.queues === 0 && <FirstSteps totals={totals} me={me} />}
       {totals && <Tiles totals={totals} seesAll={seesAll} />}
       <div class="overview">
-        <Attention cluster={seesAll ? cluster : undefined} />
+        <Attention cluster={seesAll ? cluster : undefined} queues={{ value: totals?.object_totals.queues, error }} />
         {cluster.value && <Nodes cluster={cluster.value} />}
       </div>
       {seesAll && (

@@ -1,5 +1,6 @@
 // The questions before something goes to the trash. Each shows the node's plan, which also says whether the step can be undone.
 import type { ComponentChildren } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
 import { ApiError, change, forEach, read, useOnce } from '../data/api'
 import { count, nameOf, plural } from '../format'
 import { Dialog, Form, Irreversible, Loading, Notice, Problem } from '../ui'
@@ -18,12 +19,14 @@ const some = (names: string[]) => names.slice(0, 10).join(', ') + (names.length 
 /** The node cannot foresee the room for messages that it has not counted, or for those of several plans together. */
 const Undoable = ({ isRoomKnown = true }) => <p class="quiet">You can undo this{!isRoomKnown && ', as far as the trash has room for all the messages'}.</p>
 
-function PlannedRemoval<Plan>({ title, plan, submit, action, onClose, children }: {
+function PlannedRemoval<Plan>({ title, plan, submit, action, progress, onStop, onClose, children }: {
   title: string
   plan: () => Promise<Plan>
   /** Undefined if nothing can be removed. */
   submit: (plan: Plan) => string | undefined
   action: (plan: Plan) => Promise<void>
+  progress?: string
+  onStop?: () => void
   onClose: (isDone: boolean) => void
   children: (plan: Plan) => ComponentChildren
 }) {
@@ -37,7 +40,7 @@ function PlannedRemoval<Plan>({ title, plan, submit, action, onClose, children }
     <Dialog title={title} onClose={() => onClose(false)}>
       <Problem error={error} />
       {value ? children(value) : !error && <Loading />}
-      {label && <Form action={run} danger submit={label} onCancel={() => onClose(false)} />}
+      {label && <Form action={run} danger submit={label} progress={progress} onStop={onStop} onCancel={() => onClose(false)} />}
     </Dialog>
   )
 }
@@ -72,43 +75,76 @@ function byReason(plans: QueuePlan[], key: 'obstacle' | 'refusal') {
   return reasons.map((reason) => ({ reason, names: some(plans.filter((plan) => plan[key] === reason).map((plan) => nameOf(plan.queue))) }))
 }
 
-/** Goes on after a failure, so that the others can be undone. */
-async function removeQueues(queues: Named[], isPurge: boolean) {
+/** Goes on after a failure, so that the others can be undone. After a stop, it returns only those that it has tried. */
+async function removeQueues(queues: Named[], isPurge: boolean, run: { isStopped: boolean }, onTried: () => void) {
   const before = await read(TRASH, {})
   const known = new Set(before.entries.map((entry) => entry.id))
-  const items: Removed[] = queues.map((queue) => ({ name: nameOf(queue) }))
-  await forEach([...queues.entries()], ([, queue]) => queue.name, async ([at, { vhost, name }]) => {
+  const items: Removed[] = []
+  await forEach(queues, nameOf, async ({ vhost, name }) => {
+    if (run.isStopped) {
+      return
+    }
+    const item: Removed = { name: nameOf({ vhost, name }) }
+    items.push(item)
     // An entry of a silent shard would look new, although it is of an earlier removal.
     const isIn = (entry: Entry) => before.silent_shards.length === 0 && !known.has(entry.id)
       && entry.vhost === vhost && entry.queue === name && entry.cause === (isPurge ? 'purged' : 'deleted')
     try {
       const reply = await change('delete', isPurge ? '/queues/{vhost}/{queue}/contents' : '/queues/{vhost}/{queue}', { path: { vhost, queue: name }, query: OFFER_UNDO })
-      Object.assign(items[at], { entry: reply.entry, obstacle: reply.obstacle }, reply.messages > 0 && { isIn })
+      Object.assign(item, { messages: reply.messages, entry: reply.entry, obstacle: reply.obstacle }, reply.messages > 0 && { isIn })
     } catch (error) {
       const isInDoubt = error instanceof ApiError && (error.status === 0 || error.status >= 500)
-      Object.assign(items[at], { failure: (error as Error).message }, isInDoubt && { isIn })
+      Object.assign(item, { failure: (error as Error).message }, isInDoubt && { isIn })
     }
+    onTried()
   })
   return items
 }
 
-const sum = (plans: QueuePlan[], key: 'messages' | 'consumers') => plans.reduce((total, plan) => total + (plan[key] ?? 0), 0)
+const sum = (parts: Pick<QueuePlan, 'messages' | 'consumers'>[], key: 'messages' | 'consumers') => parts.reduce((total, part) => total + (part[key] ?? 0), 0)
 
-export function QueueRemoval({ kind, queues, onClose }: { kind: 'purge' | 'delete'; queues: Named[]; onClose: (isDone: boolean) => void }) {
+const describe = (queues: Named[]) => (queues.length === 1 ? `queue ${nameOf(queues[0])}` : plural(queues.length, 'queue'))
+
+/** The reply to a deletion counts only the ready messages, so only a purge names their number. */
+function outcome(queues: Named[], items: Removed[], isPurge: boolean) {
+  const removed = items.filter((item) => !item.failure).length
+  const messages = plural(sum(items, 'messages'), 'message')
+  if (removed === queues.length) {
+    return isPurge ? `Purged ${messages} of ${describe(queues)}.` : `Deleted ${describe(queues)}.`
+  }
+  const part = `${count(removed)} of ${plural(queues.length, 'queue')}`
+  return `The node has confirmed the ${isPurge ? `purge of ${part}, with ${messages}` : `deletion of ${part}`}.`
+}
+
+export function QueueRemoval({ kind, queues: given, onClose }: { kind: 'purge' | 'delete'; queues: Named[]; onClose: (isDone: boolean) => void }) {
   const isPurge = kind === 'purge'
-  const [verb, done] = isPurge ? ['Purge', 'Purged'] : ['Delete', 'Deleted']
-  const what = queues.length === 1 ? `queue ${nameOf(queues[0])}` : plural(queues.length, 'queue')
+  const verb = isPurge ? 'Purge' : 'Delete'
+  const [queues] = useState(given) // the plan is of these
+  const [run] = useState({ isStopped: false })
+  const [progress, setProgress] = useState<string>()
+  const stop = () => {
+    run.isStopped = true
+  }
+  useEffect(() => stop, []) // Back takes the dialog away
   return (
     <PlannedRemoval
-      title={`${verb} ${what}?`}
+      title={`${verb} ${describe(queues)}?`}
       plan={() => planQueues(queues, isPurge)}
       submit={({ accepted }) => (accepted.length === 0 ? undefined : `${verb} ${isPurge ? plural(sum(accepted, 'messages'), 'message') : plural(accepted.length, 'queue')}`)}
       action={async ({ accepted, refused }) => {
-        const items = await removeQueues(accepted.map((plan) => plan.queue), isPurge)
-        const removed = items.filter((item) => !item.failure).length
+        let tried = 0
+        const show = () => setProgress(`${count(tried)} of ${plural(accepted.length, 'queue')}`)
+        show()
+        run.isStopped = false
+        const items = await removeQueues(accepted.map((plan) => plan.queue), isPurge, run, () => {
+          tried++
+          show()
+        })
         const left = refused.map((plan) => ({ name: nameOf(plan.queue), failure: plan.refusal }))
-        offerUndo(removed === queues.length ? `${done} ${what}.` : `The node has confirmed the ${isPurge ? 'purge' : 'deletion'} of ${count(removed)} of ${plural(queues.length, 'queue')}.`, [...items, ...left])
+        offerUndo((items.length < accepted.length ? 'Stopped. ' : '') + outcome(queues, items, isPurge), [...items, ...left], isPurge ? {} : { things: ['queue'] })
       }}
+      progress={queues.length > 1 ? progress : undefined}
+      onStop={queues.length > 1 ? stop : undefined}
       onClose={onClose}
     >
       {({ accepted, refused }) => {
@@ -123,6 +159,7 @@ export function QueueRemoval({ kind, queues, onClose }: { kind: 'purge' | 'delet
                 This removes <strong>{isUncounted ? 'an unknown number of messages' : plural(messages, 'message')}</strong>
                 {isPurge ? '. Unacknowledged messages stay.' : `, and the arguments and bindings of ${accepted.length === 1 ? 'the queue' : 'the queues'}.`}
                 {consumers > 0 && ` It cancels ${plural(consumers, 'consumer')}.`}
+                {' '}Messages that arrive in the meantime are removed too.
               </p>
             )}
             {byReason(refused, 'refusal').map(({ reason, names }) => <Notice key={reason} severity="critical" title={`Left as it is: ${names}.`}>{reason}</Notice>)}
@@ -143,7 +180,7 @@ export function ExchangeDeletion({ vhost, exchange, onClose }: { vhost: string; 
       title={`Delete exchange ${name}?`}
       plan={() => read('/quorate/v1/exchanges/{vhost}/{exchange}/deletion-plan', { path })}
       submit={() => 'Delete'}
-      action={async () => offerUndo(`Deleted exchange ${name}.`, [{ name, ...await change('delete', '/exchanges/{vhost}/{exchange}', { path, query: OFFER_UNDO }) }])}
+      action={async () => offerUndo(`Deleted exchange ${name}.`, [{ name, ...await change('delete', '/exchanges/{vhost}/{exchange}', { path, query: OFFER_UNDO }) }], { things: ['exchange'] })}
       onClose={onClose}
     >
       {(plan) => (
@@ -166,7 +203,7 @@ export function VhostDeletion({ vhost, onClose }: { vhost: string; onClose: (isD
         const { entry, entries, obstacle } = await change('delete', '/vhosts/{name}', { path: { name: vhost }, query: OFFER_UNDO })
         const items: Removed[] = [{ name: vhost, entry, obstacle: plan.definitions_obstacle }, ...entries.map((id) => ({ entry: id }))]
         const lost = obstacle || plan.undo_obstacle
-        offerUndo(`Deleted virtual host ${vhost}.`, lost ? [...items, { name: 'Some or all of its messages', obstacle: lost }] : items, { isFirstNeeded: true })
+        offerUndo(`Deleted virtual host ${vhost}.`, lost ? [...items, { name: 'Some or all of its messages', obstacle: lost }] : items, { isFirstNeeded: true, things: ['part of the virtual host', 'parts of the virtual host'] })
       }}
       onClose={onClose}
     >

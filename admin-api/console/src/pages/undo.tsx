@@ -9,6 +9,8 @@ import { type Entry, KINDS, TRASH, restore } from './trash-entry'
 export interface Removed {
   /** Without it, the entry gives the name. */
   name?: string
+  /** How many messages were removed with it, if the node has said so. */
+  messages?: number
   /** Its id in the trash. */
   entry?: string
   /** Why it cannot return. */
@@ -22,6 +24,8 @@ export interface Removed {
 interface Offer {
   text: string
   items: Removed[]
+  /** What the items are called. Without it, they are only messages. */
+  things?: [one: string, many?: string]
   /** The other items must not return without the first. */
   isFirstNeeded?: boolean
   /** What Undo does before it restores anything. It returns further items. */
@@ -31,7 +35,7 @@ interface Offer {
 let show: (offer: Offer) => void = () => {}
 
 /** The offer outlasts the page that has made it, because a deletion leaves the page of its queue. */
-export const offerUndo = (text: string, items: Removed[], more: Pick<Offer, 'isFirstNeeded' | 'reversal'> = {}) => show({ text, items, ...more })
+export const offerUndo = (text: string, items: Removed[], more: Pick<Offer, 'things' | 'isFirstNeeded' | 'reversal'> = {}) => show({ text, items, ...more })
 
 type Attempt = Schema<'Restore'> | Error
 
@@ -130,9 +134,12 @@ function Undo({ offer, number, onClose }: { offer: Offer; number: number; onClos
   const lines = rows.flatMap(({ item, entry, line }) => (line ? [{ ...line, name: item.name ?? entry?.name }] : []))
   const whole = lines.filter((line) => line.severity === 'ok').length
   const removed = rows.filter(({ item, entry }) => entry ?? (item.entry || item.obstacle)).length
+  const back = rows.reduce((sum, { entry }) => sum + (entry?.restored ?? 0), 0)
+  const messages = rows.reduce((sum, { item, entry }) => sum + (entry?.messages ?? item.messages ?? 0), 0)
+  const restored = offer.things ? `Restored ${count(whole)} of ${plural(removed, ...offer.things)} in full.` : `Restored ${count(back)} of ${plural(messages, 'message')}.`
   return (
     <div class="bar undo" role="group" aria-label="Last removal" aria-live="polite">
-      <strong>{further ? offer.reversal!.done : attempts.size > 0 || whole > 0 ? `Restored ${count(whole)} of ${count(removed)} in full.` : offer.text}</strong>
+      <strong>{further ? offer.reversal!.done : attempts.size > 0 || whole > 0 ? restored : offer.text}</strong>
       {(reversal || rows.some((row) => row.id)) && <Form action={undo} submit="Undo" />}
       <a href={link('trash')}>Open the trash</a>
       <Button onClick={onClose}>Dismiss</Button>

@@ -1,10 +1,13 @@
 import { X } from 'lucide-preact'
 import type { ComponentChildren } from 'preact'
-import { useId, useLayoutEffect, useRef } from 'preact/hooks'
-import { Form } from './forms'
+import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { Form, OnRunning, type Running } from './forms'
 import { Notice } from './status'
 
-/** A window above the page. The browser keeps the focus in it, closes it with Escape, and gives the focus back. */
+/**
+ * A window above the page. The browser keeps the focus in it, closes it with Escape, and gives the focus back.
+ * While the action of its form runs, it stays open, and an attempt to close it stops the action if that is possible.
+ */
 export function Dialog({ title, isLarge, onClose, children }: { title: string; isLarge?: boolean; onClose: () => void; children: ComponentChildren }) {
   const dialog = useRef<HTMLDialogElement>(null)
   const id = useId()
@@ -14,11 +17,21 @@ export function Dialog({ title, isLarge, onClose, children }: { title: string; i
     element.showModal()
     return () => element.close()
   }, [])
+  const [running, setRunning] = useState<Running>()
+  const onEscape = (event: Event) => {
+    if (running) {
+      event.preventDefault()
+      running.stop?.()
+    }
+  }
+  // a browser lets no page refuse a second Escape
+  const onClosed = () => (running ? dialog.current!.showModal() : onClose())
+  const leave = running ? running.stop : onClose
   return (
-    <dialog ref={dialog} class={isLarge ? 'large' : undefined} aria-labelledby={id} onClose={(event) => event.currentTarget.isConnected && onClose()}>
+    <dialog ref={dialog} class={isLarge ? 'large' : undefined} aria-labelledby={id} onCancel={onEscape} onClose={(event) => event.currentTarget.isConnected && onClosed()}>
       <h2 id={id}>{title}</h2>
-      {children}
-      <button type="button" class="close" aria-label="Close the window" onClick={() => onClose()}><X aria-hidden="true" /></button>
+      <OnRunning.Provider value={setRunning}>{children}</OnRunning.Provider>
+      <button type="button" class="close" aria-label="Close the window" aria-disabled={!leave} onClick={() => leave?.()}><X aria-hidden="true" /></button>
     </dialog>
   )
 }

@@ -1,5 +1,5 @@
-import type { ComponentChildren } from 'preact'
-import { useEffect, useId, useRef, useState } from 'preact/hooks'
+import { type ComponentChildren, createContext } from 'preact'
+import { useContext, useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { Problem } from './status'
 
 function Field({ label, hint, children }: { label: string; hint?: ComponentChildren; children: (id: string) => ComponentChildren }) {
@@ -74,14 +74,27 @@ export const Row = ({ children }: { children: ComponentChildren }) => <div class
 /** The node can reply between the two clicks of a double click. */
 const ignoreSecondClick = (event: MouseEvent) => event.detail > 1 && event.preventDefault()
 
+/** The action of a form, while it runs. */
+export interface Running {
+  /** Missing if it cannot be stopped. */
+  stop?: () => void
+}
+
+/** Tells the dialog around a form what runs in it. */
+export const OnRunning = createContext<(running?: Running) => void>(() => {})
+
 /** A form that says what went wrong, or what is done, and cannot be sent twice at a time. */
-export function Form({ action, submit, other, danger, children, onCancel }: {
+export function Form({ action, submit, other, danger, children, progress, onStop, onCancel }: {
   action: () => Promise<string | void>
   submit: ComponentChildren
   /** A second way to send the form, which Enter does not choose. */
   other?: { submit: string; action: () => Promise<string | void> }
   danger?: boolean
   children?: ComponentChildren
+  /** How far the action is, such as "3 of 20 done". */
+  progress?: string
+  /** Ends an action of several steps early. */
+  onStop?: () => void
   onCancel?: () => void
 }) {
   const [state, setState] = useState<{ isBusy?: boolean; done?: string; error?: Error }>({})
@@ -93,6 +106,14 @@ export function Form({ action, submit, other, danger, children, onCancel }: {
       cancel.current?.focus()
     }
   }, [])
+  const onRunning = useContext(OnRunning)
+  useLayoutEffect(() => {
+    if (state.isBusy) {
+      onRunning({ stop: onStop })
+      return () => onRunning(undefined)
+    }
+  }, [state.isBusy])
+  const leave = state.isBusy ? onStop : onCancel
   const send = async (event: SubmitEvent) => {
     event.preventDefault()
     if (state.isBusy) {
@@ -112,8 +133,8 @@ export function Form({ action, submit, other, danger, children, onCancel }: {
       <div class="actions">
         <button type="submit" class={danger ? 'danger' : 'main'} aria-disabled={state.isBusy} onClick={ignoreSecondClick}>{submit}</button>
         {other && <button type="submit" data-other="true" aria-disabled={state.isBusy} onClick={ignoreSecondClick}>{other.submit}</button>}
-        {onCancel && <button ref={cancel} type="button" autofocus={isQuestion} onClick={() => onCancel()}>Cancel</button>}
-        <output>{state.isBusy ? 'In progress …' : state.done}</output>
+        {onCancel && <button ref={cancel} type="button" autofocus={isQuestion} aria-disabled={!leave} onClick={() => leave?.()}>{state.isBusy && onStop ? 'Stop' : 'Cancel'}</button>}
+        <output>{state.isBusy ? `${progress ?? 'In progress'} …` : state.done}</output>
       </div>
     </form>
   )

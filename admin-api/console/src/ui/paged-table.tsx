@@ -65,6 +65,13 @@ export function PagedTable<T>({ load, filter, columns, keyOf, nameOf, label, sor
   const body = useRef<HTMLTableSectionElement>(null)
   const list = JSON.stringify([label, filter])
 
+  // "Select all" takes several requests, and its result counts only if the list and the selection are still the same
+  const lastSelectAll = useRef<object | undefined>(undefined)
+  useLayoutEffect(() => {
+    lastSelectAll.current = undefined
+    setSelecting((old) => (old.isBusy || old.error ? {} : old))
+  }, [list, selection])
+
   // a filter or an order begins at the first row; with another filter, selected rows could be out of sight
   const asked = useRef({ list, sort })
   useLayoutEffect(() => {
@@ -96,7 +103,11 @@ export function PagedTable<T>({ load, filter, columns, keyOf, nameOf, label, sor
 
   const [firstPage, lastPage] = range.map((row) => Math.floor(row / PAGE))
   const order = { sort: sort.replace('-', '') || undefined, sort_reverse: sort.startsWith('-') || undefined }
-  const { value: pages, error } = useLoad([list, sort, firstPage, lastPage], (read) => readPages((page) => load(read, { ...order, page: page + 1, page_size: PAGE }), firstPage, lastPage), { subject: label })
+  const { value: pages, error } = useLoad([list, sort, firstPage, lastPage], async (read) => (
+    { list, ...await readPages((page) => load(read, { ...order, page: page + 1, page_size: PAGE }), firstPage, lastPage) }
+  ), { subject: label })
+  // the rows of the last filter stay on the screen until the new ones arrive
+  const isSelectable = pages?.list === list
   const rows = pages?.filtered ?? 0
   usePlace(pages !== undefined)
   useEffect(() => pages && onCount?.(pages.filtered, pages.total), [pages?.filtered, pages?.total])
@@ -115,16 +126,20 @@ export function PagedTable<T>({ load, filter, columns, keyOf, nameOf, label, sor
   /** By name: an order by figures could change between two pages. */
   const selectAll = async (isOn: boolean) => {
     const all = new Map<string, T>()
+    const own = (lastSelectAll.current = {})
     setSelecting({ isBusy: isOn })
     try {
       for (let page = 1; isOn && page <= Math.ceil(rows / MAX_PAGE); page++) {
         const reply = await load(read, { page, page_size: MAX_PAGE })
         reply.items.forEach((item) => all.set(keyOf(item), item))
       }
-      onSelection!(all)
-      setSelecting({})
+      if (lastSelectAll.current === own) {
+        onSelection!(all)
+      }
     } catch (failure) {
-      setSelecting({ error: failure as Error })
+      if (lastSelectAll.current === own) {
+        setSelecting({ error: failure as Error })
+      }
     }
   }
   return (
@@ -135,7 +150,7 @@ export function PagedTable<T>({ load, filter, columns, keyOf, nameOf, label, sor
           <tr>
             {selection && (
               <th class="check">
-                <input type="checkbox" aria-label={`Select all ${label.toLowerCase()}`} title={rows > MAX_SELECTED ? `At most ${count(MAX_SELECTED)}` : undefined} disabled={rows === 0 || rows > MAX_SELECTED} checked={selecting.isBusy || (rows > 0 && selection.size >= rows)} onChange={(e) => selectAll(e.currentTarget.checked)} />
+                <input type="checkbox" aria-label={`Select all ${label.toLowerCase()}`} title={rows > MAX_SELECTED ? `At most ${count(MAX_SELECTED)}` : undefined} disabled={!isSelectable || rows === 0 || rows > MAX_SELECTED} checked={selecting.isBusy || (rows > 0 && selection.size >= rows)} onChange={(e) => selectAll(e.currentTarget.checked)} />
               </th>
             )}
             {columns.map((column) => {
@@ -161,7 +176,7 @@ export function PagedTable<T>({ load, filter, columns, keyOf, nameOf, label, sor
               <tr key={item ? keyOf(item) : index} aria-rowindex={index + 2}>
                 {selection && (
                   <td class="check">
-                    {item && <input type="checkbox" aria-label={`Select ${nameOf(item)}`} checked={selection.has(keyOf(item))} onChange={(e) => selected(item, e.currentTarget.checked)} />}
+                    {item && <input type="checkbox" aria-label={`Select ${nameOf(item)}`} disabled={!isSelectable} checked={selection.has(keyOf(item))} onChange={(e) => selected(item, e.currentTarget.checked)} />}
                   </td>
                 )}
                 {columns.map((column, i) => <td key={column.name} class={kind(column)}>{item ? column.cell(item) : i === 0 && '…'}</td>)}

@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { type Parts, type Schema, change, useOnce } from '../../data/api'
 import { count, plural } from '../../format'
 import { Button, Dialog, Form, Notice, Problem, Text } from '../../ui'
@@ -42,7 +42,7 @@ const Details = ({ result }: { result: Result }) =>
   result.skipped_total === 0 && Object.keys(result.targets).length === 0 ? null : (
     <ul class="matches">
       {Object.entries(result.targets).map(([name, messages]) => <li key={name}>{plural(messages, 'message')} to <bdi>{name}</bdi></li>)}
-      {result.skipped.slice(0, MAX_NAMED).map((one) => <li key={one.position} class="warning">Skipped {count(one.position)}: {one.text}</li>)}
+      {result.skipped.slice(0, MAX_NAMED).map((one) => <li key={one.position} class="warning">Skipped the message at position {one.position}: {one.text}</li>)}
       {result.skipped_total > MAX_NAMED && <li class="warning">and {count(result.skipped_total - MAX_NAMED)} more</li>}
     </ul>
   )
@@ -58,35 +58,38 @@ export function Repair({ path, action, positions, onClose }: { path: QueuePath; 
   const messages = positions ? { positions } : { all: true }
   const [to, setTo] = useState('')
   const [result, setResult] = useState<Result>()
-  const [run] = useState({ isTried: false, isClosed: false })
+  const [isStopped, setStopped] = useState(false)
+  const [run] = useState({ isTried: false, isStopped: false })
   // a move has no target yet, and takes what a deletion would
   const { value: plan, error } = useOnce(() => repair(action === 'move' ? 'delete' : action, path, { ...messages, plan: true }))
   const send = async () => {
-    run.isTried = true
+    Object.assign(run, { isTried: true, isStopped: false })
     // messages that have come since the count are not among those agreed to
     await repair(action, path, { ...messages, to: action === 'move' ? to : undefined, last_position: positions ? 0 : plan!.last_position }, (sum) => {
       setResult(sum)
       if (sum.undo) {
         offerUndo(`Deleted ${plural(sum.messages, 'message')} of ${queue}.`, [sum.undo])
       }
-      return !run.isClosed
+      setStopped(run.isStopped && Boolean(sum.next_position))
+      return !run.isStopped
     })
   }
-  const close = () => {
-    run.isClosed = true
-    onClose(run.isTried)
+  const stop = () => {
+    run.isStopped = true
   }
-  const isComplete = result && !result.next_position
+  useEffect(() => stop, []) // Back takes the dialog away
+  const close = () => onClose(run.isTried)
+  const isComplete = result && (!result.next_position || isStopped)
   const shown = result ?? plan
   return (
     <Dialog title={`${verb} messages`} onClose={close}>
       <p class="quiet">Of the queue <bdi>{queue}</bdi>. {!isComplete && effect}</p>
       {action === 'delete' && plan && !result && (plan.undo?.obstacle ? <Notice severity="critical">This cannot be undone, because {plan.undo.obstacle}.</Notice> : <p>They go to the trash.</p>)}
       <Problem error={error} />
-      <p role="status">{result ? `${plural(result.messages, 'message')} ${done}${isComplete ? '.' : ' so far.'}` : !plan ? !error && 'Counting messages …' : plan.messages === 0 && `No message can be ${done}.`}</p>
+      <p role="status">{isStopped && 'Stopped. '}{result ? `${plural(result.messages, 'message')} ${done}${isComplete ? '.' : ' so far.'}` : !plan ? !error && 'Counting messages …' : plan.messages === 0 && `No message can be ${done}.`}</p>
       {shown && <Details result={shown} />}
       {plan && plan.messages > 0 && !isComplete ? (
-        <Form action={send} danger={action === 'delete'} submit={`${verb} ${plural(plan.messages, 'message')}`} onCancel={close}>
+        <Form action={send} danger={action === 'delete'} submit={`${verb} ${plural(plan.messages, 'message')}`} onStop={stop} onCancel={close}>
           {action === 'move' ? <Text label="To the queue" value={to} onValue={setTo} required /> : undefined}
         </Form>
       ) : (
