@@ -317,7 +317,11 @@ class UnusedSettingsTest extends ThreeNodeFixture {
         .doesNotContain("777", "misfit");
     assertThat(api.get(matches).toString()).contains("'own'", "\"queue_count\":0");
     assertThat(clerk.get(matches).toString())
-        .contains("\"queues\":[\"veiled.jobs\"]", "\"passed_over\":[]", "\"ties\":[]");
+        .contains(
+            "\"queues\":[\"veiled.jobs\"]",
+            "\"passed_over\":[]",
+            "\"ties\":[]",
+            "\"displaced\":[]");
     assertThat(api.get("exchanges/%2F/veiled.in").has("policy")).isTrue();
     assertThat(clerk.get("exchanges/%2F/veiled.in").has("policy")).isFalse();
     channel.queueDelete("veiled.jobs"); // the doctor names only so many settings
@@ -360,6 +364,25 @@ class UnusedSettingsTest extends ThreeNodeFixture {
     assertThat(quorate.succeed("exchange list")).contains("reach.in direct durable new");
     assertThat(quorate.succeed("policy delete new --plan"))
         .contains("which applies to 2 queues and 1 exchange", "exchanges: reach.in");
+  }
+
+  @Test
+  void aPolicyNamesThePoliciesThatItDisplaces() throws Exception {
+    channel.queueDeclare("ousted.new", true, false, false, Map.of());
+    setPolicy("dl ^ousted. dead-letter-exchange=amq.fanout max-length=5");
+    String words = "big ^ousted max-length=9 --priority 5";
+    String loss =
+        "it displaces policy 'dl' in queue 'ousted.new', which turns off dead-letter-exchange"
+            + " there";
+
+    assertThat(setPolicy(words + " --plan")).contains(loss);
+    assertThat(setPolicy(words)).contains(loss);
+
+    assertThat(setPolicy(words)).doesNotContain("displaces");
+    assertThat(quorate.succeed("queue show ousted.new"))
+        .contains(
+            "dead-letter-exchange=amq.fanout (policy 'dl') is overridden, because policy 'big'"
+                + " comes first");
   }
 
   @Test

@@ -20,8 +20,10 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** Lists and changes policies. */
 final class PolicyServiceImpl implements Methods.Service {
@@ -54,11 +56,14 @@ final class PolicyServiceImpl implements Methods.Service {
 
   private CompletableFuture<SetPolicyResponse> setPolicy(SetPolicyRequest request, Call call) {
     PolicyDefinition policy = toDefinition(request.getPolicy());
+    // After the change, no queue has the policies that this one displaces.
+    AtomicReference<PolicyReach> announced =
+        new AtomicReference<>(PolicyReach.getDefaultInstance());
     return new PolicyImpact(services, call.user(), call.callMs(), request.getPlan())
-        .put(policy)
+        .put(policy, () -> announced.set(reachOf(policy)))
         .thenApplyAsync(
             impact -> {
-              PolicyReach reach = reachOf(policy);
+              PolicyReach reach = Objects.requireNonNull(announced.get());
               return SetPolicyResponse.newBuilder()
                   .setImpact(impact)
                   .setQueues(reach.getQueueCount())

@@ -78,11 +78,16 @@ public final class PolicyChanges {
 
   /** What the author of a policy that {@link #put} has accepted should know about it. */
   public List<String> warningsOf(PolicyDefinition policy) {
-    return Stream.concat(
-            Slips.of(broker.catalog(), new CatalogChange.PutPolicy(policy)).stream()
-                .map(Slip::text),
-            reachOf(policy).warnings().stream())
-        .toList();
+    return Stream.concat(slipsIn(policy), reachOf(policy).warnings().stream()).toList();
+  }
+
+  /** Those of the {@link #warningsOf} that are about the policy's own keys and values. */
+  public List<String> doubtsAbout(PolicyDefinition policy) {
+    return Stream.concat(slipsIn(policy), reachOf(policy).keysWithoutEffect().stream()).toList();
+  }
+
+  private Stream<String> slipsIn(PolicyDefinition policy) {
+    return Slips.of(broker.catalog(), new CatalogChange.PutPolicy(policy)).stream().map(Slip::text);
   }
 
   public CompletableFuture<?> delete(

@@ -12,11 +12,14 @@ import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.stream.StreamAge;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.TableValues;
+import io.quorate.raftqueue.settings.Suggestions;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -76,6 +79,10 @@ public final class QueueArguments {
               .map(QueueArgument::policyKey)
               .sorted()
               .toList();
+      Optional<String> meant = row == null ? meantKey(key, known, operator) : Optional.empty();
+      if (meant.isPresent()) {
+        return "unknown key, did you mean " + meant.get() + "?";
+      }
       return operator
           ? "not a limit, expected one of " + known
           : "unknown key, expected "
@@ -88,6 +95,19 @@ public final class QueueArguments {
     return isValid(row.validPolicyValues(), value)
         ? null
         : "expected " + row.validPolicyValues().text() + ", got " + TableValues.describe(value);
+  }
+
+  /** The key of a policy lacks the prefix that the argument of a queue has. */
+  private static Optional<String> meantKey(String key, List<String> ofArguments, boolean operator) {
+    List<String> known = new ArrayList<>(ofArguments);
+    known.add(PolicyDefinition.TRASH);
+    if (!operator) {
+      known.add(PolicyDefinition.ALTERNATE);
+      known.add(PolicyDefinition.HISTORY_STREAM);
+      known.addAll(PolicyDefinition.OF_FEDERATION);
+    }
+    String plain = key.startsWith("x-") ? key.substring(2) : key;
+    return known.contains(plain) ? Optional.of(plain) : Suggestions.nearMiss(plain, known);
   }
 
   /** Whether a declaration must have the same value as the existing queue. */

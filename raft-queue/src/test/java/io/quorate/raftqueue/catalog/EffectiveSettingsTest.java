@@ -147,7 +147,8 @@ class EffectiveSettingsTest {
             "max-length=3 argument applies",
             "max-length=10 policy overridden: the argument x-max-length has a lower limit",
             "overflow=reject-publish argument applies",
-            "overflow=drop-head policy overridden: the argument x-overflow comes first in a classic queue",
+            "overflow=drop-head policy overridden: the argument x-overflow comes first in a classic"
+                + " queue",
             "trash=false policy applies",
             "trash=true operator_policy overridden: policy 'p' turns it off");
     assertThat(lines(queue(QueueType.QUORUM, declared), 0))
@@ -201,6 +202,8 @@ class EffectiveSettingsTest {
                       Map.of("max-age", "1s"))));
 
       PolicyReach.Summary announced = new PolicyReach(catalog, policy).summary();
+      Map<String, PolicyDefinition> before = new HashMap<>();
+      catalog.queues("v").forEach(one -> before.put(one.name(), catalog.policy(one, operator)));
       apply(new CatalogChange.PutPolicy(policy));
 
       List<String> queues =
@@ -210,6 +213,18 @@ class EffectiveSettingsTest {
               .sorted()
               .toList();
       assertThat(announced.queues()).isEqualTo(queues);
+      List<PolicyDefinition> displaced =
+          queues.stream()
+              .map(before::get)
+              .filter(one -> one != null && !one.name().equals(policy.name()))
+              .toList();
+      for (PolicyDefinition former : displaced) {
+        assertThat(announced.displaced())
+            .anyMatch(one -> one.contains("'" + former.name() + "' in queue"));
+      }
+      if (displaced.stream().allMatch(one -> one.settings().equals(policy.settings()))) {
+        assertThat(announced.turnsOffKeys()).isFalse();
+      }
       assertThat(announced.exchanges())
           .isEqualTo(
               catalog.listedExchanges("v").stream()

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.quorate.admin.Structs;
 import io.quorate.admin.definitions.Definitions;
 import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.PolicyChanges;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.ChangeImpact;
 import io.quorate.admin.v1.FormerPolicy;
@@ -18,6 +19,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -46,9 +48,23 @@ public final class PolicyImpact implements Definitions.Watcher {
 
   /** Creates or replaces a policy, unless this is a plan. */
   public CompletableFuture<ChangeImpact> put(PolicyDefinition policy) {
+    return put(policy, () -> {});
+  }
+
+  /**
+   * @param whenValid runs after the check, while the catalog still has the former policies
+   */
+  public CompletableFuture<ChangeImpact> put(PolicyDefinition policy, Runnable whenValid) {
+    PolicyChanges policies = impacts.services().policies();
+    Executor executor = impacts.services().executor();
     return make(
-        new CatalogChange.PutPolicy(policy),
-        onlyChecks -> impacts.services().policies().put(impacts.user(), policy, onlyChecks));
+            new CatalogChange.PutPolicy(policy),
+            onlyChecks ->
+                onlyChecks
+                    ? policies.put(impacts.user(), policy, true).thenRunAsync(whenValid, executor)
+                    : policies.put(impacts.user(), policy, false))
+        .thenApplyAsync(
+            made -> made.toBuilder().addAllDoubts(policies.doubtsAbout(policy)).build(), executor);
   }
 
   /** Deletes a policy, unless this is a plan. */

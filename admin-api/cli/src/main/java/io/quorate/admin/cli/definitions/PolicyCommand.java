@@ -109,6 +109,7 @@ public final class PolicyCommand extends CommandGroup {
         "policy %s is set, and applies to %s in virtual host '%s'%s"
             .formatted(name, count(reply.getReach()), vhost.name, Words.onlyPlanned(options.plan));
     print(reply, line, reply.getReach(), reply.getImpact(), options);
+    reply.getReach().getDisplacedList().forEach(root::printNote);
     reply.getWarningsList().forEach(root::printNote);
   }
 

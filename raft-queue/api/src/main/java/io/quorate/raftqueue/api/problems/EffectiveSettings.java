@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.api.problems;
 
 import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.PolicyChoice;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueArgument;
@@ -33,6 +34,9 @@ public final class EffectiveSettings {
       Comparator.comparing(ExplainedSetting::key)
           .thenComparing(one -> !one.state().equals(ExplainedSetting.APPLIES));
 
+  /** Any number of policies can match one queue. */
+  private static final int MAX_DISPLACED = 5;
+
   private record Place(String vhost, QueueType type) {}
 
   private final Catalog catalog;
@@ -41,6 +45,9 @@ public final class EffectiveSettings {
 
   /** Chooses among the policies that pass over a type of queue; empty if there are none. */
   private final Map<Place, Optional<PolicyChoice>> misfits = new HashMap<>();
+
+  /** Chooses among the policies that these deletions leave. */
+  private final Map<List<CatalogChange>, PolicyChoice> remaining = new HashMap<>();
 
   public EffectiveSettings(Catalog catalog) {
     this(catalog, true);
@@ -64,11 +71,53 @@ public final class EffectiveSettings {
    */
   public List<ExplainedSetting> of(QueueDefinition queue, long nodeTimeoutMs) {
     SettingExplanation explanation = explain(queue, nodeTimeoutMs);
-    return Stream.concat(
-            entries(queue, explanation).stream().map(Entry::setting),
-            explanation.defaults().stream())
+    return Stream.of(
+            entries(queue, explanation).stream().map(Entry::setting).toList(),
+            explanation.defaults(),
+            displacedIn(queue, false),
+            displacedIn(queue, true))
+        .flatMap(List::stream)
         .sorted(ORDER)
         .toList();
+  }
+
+  /** The values of the policies that match the queue too, and come after the one that it has. */
+  private List<ExplainedSetting> displacedIn(QueueDefinition queue, boolean isOperator) {
+    PolicyDefinition own = tellsAll ? catalog.policy(queue, isOperator) : null;
+    if (own == null) {
+      return List.of();
+    }
+    String reason = PolicyReach.name(own) + " comes first, and a queue has only one";
+    List<ExplainedSetting> found = new ArrayList<>();
+    List<CatalogChange> deletions = new ArrayList<>();
+    PolicyDefinition last = own;
+    while (deletions.size() < MAX_DISPLACED) {
+      deletions.add(new CatalogChange.DeletePolicy(last.vhost(), last.name(), isOperator));
+      PolicyDefinition next =
+          remaining
+              .computeIfAbsent(List.copyOf(deletions), catalog::policiesAfter)
+              .policy(queue, isOperator);
+      if (next == null) {
+        break;
+      }
+      next.settings()
+          .forEach(
+              (key, value) ->
+                  found.add(
+                      new ExplainedSetting(
+                          key,
+                          value,
+                          originOf(next),
+                          next.name(),
+                          ExplainedSetting.OVERRIDDEN,
+                          reason)));
+      last = next;
+    }
+    return found;
+  }
+
+  private static String originOf(PolicyDefinition policy) {
+    return SettingExplanation.originOf(policy.operator() ? Source.OPERATOR_POLICY : Source.POLICY);
   }
 
   /**
@@ -139,8 +188,7 @@ public final class EffectiveSettings {
         type == QueueType.STREAM
             ? "streams lack it, so the whole policy passes over them"
             : "only streams have it, so the whole policy passes over other queues";
-    String origin =
-        SettingExplanation.originOf(policy.operator() ? Source.OPERATOR_POLICY : Source.POLICY);
+    String origin = originOf(policy);
     List<Entry> found = new ArrayList<>();
     new TreeMap<>(policy.settings())
         .forEach(

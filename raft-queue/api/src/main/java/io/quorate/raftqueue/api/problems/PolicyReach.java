@@ -31,6 +31,9 @@ public final class PolicyReach {
    *
    * @param passedOver one sentence for each reason why it does not apply to names that it matches
    * @param ties one sentence for each policy with the same priority that matches the same names
+   * @param displaced one sentence for each other policy that names have now and would lose, with
+   *     the keys that end there; those with such keys come first
+   * @param turnsOffKeys whether a displaced policy gives a name a key that this one lacks
    */
   public record Summary(
       List<String> queues,
@@ -38,7 +41,9 @@ public final class PolicyReach {
       List<String> exchanges,
       int exchangeCount,
       List<String> passedOver,
-      List<String> ties) {}
+      List<String> ties,
+      List<String> displaced,
+      boolean turnsOffKeys) {}
 
   private static final int MAX_NAMES = 100;
   private static final int MAX_SENTENCES = 20;
@@ -80,21 +85,30 @@ public final class PolicyReach {
   private final List<String> exchanges = new ArrayList<>();
   private final Sentences passedOver = new Sentences();
   private final Sentences ties = new Sentences();
+  private final Sentences displacedWithLoss = new Sentences();
+  private final Sentences displacedWithoutLoss = new Sentences();
   private final boolean matchesQueues;
 
   /**
    * @param policy with a valid pattern. Of its settings, only the keys decide where it applies
    */
   public PolicyReach(Catalog catalog, PolicyDefinition policy) {
-    this(catalog, policy, catalog.policiesAfter(List.of(new CatalogChange.PutPolicy(policy))));
+    this(
+        catalog,
+        policy,
+        catalog.policiesAfter(List.of()),
+        catalog.policiesAfter(List.of(new CatalogChange.PutPolicy(policy))));
   }
 
   /** Where a policy would apply if there were no other, which tells nothing of the stored ones. */
   public static Summary alone(Catalog catalog, PolicyDefinition policy) {
-    return new PolicyReach(catalog, policy, catalog.choiceAmong(List.of(policy))).summary();
+    return new PolicyReach(
+            catalog, policy, catalog.choiceAmong(List.of()), catalog.choiceAmong(List.of(policy)))
+        .summary();
   }
 
-  private PolicyReach(Catalog catalog, PolicyDefinition policy, PolicyChoice choice) {
+  private PolicyReach(
+      Catalog catalog, PolicyDefinition policy, PolicyChoice before, PolicyChoice choice) {
     this.catalog = catalog;
     this.policy = policy;
     PolicyDefinition forAllTypes = policy.withSettings(Map.of());
@@ -102,15 +116,23 @@ public final class PolicyReach {
     this.matchesQueues = !matched.isEmpty();
     matched.stream()
         .sorted(Comparator.comparing(QueueDefinition::name))
-        .forEach(queue -> add(queue, choice));
+        .forEach(queue -> add(queue, before, choice));
     for (ExchangeDefinition exchange : catalog.exchangesOf(policy)) {
       if (wins(EXCHANGE, exchange.name(), choice.policy(exchange), choice.ties(exchange))) {
         exchanges.add(exchange.name());
+        PolicyDefinition former = before.policy(exchange);
+        if (former != null && !former.name().equals(policy.name())) {
+          addDisplaced(
+              EXCHANGE,
+              exchange.name(),
+              former,
+              former.settings().keySet().stream().filter(PolicyDefinition::isOfExchanges));
+        }
       }
     }
   }
 
-  private void add(QueueDefinition queue, PolicyChoice choice) {
+  private void add(QueueDefinition queue, PolicyChoice before, PolicyChoice choice) {
     if (!policy.fits(queue.queueType())) {
       for (UnusedSetting key : unusedIn(queue, null)) {
         passedOver.addWithoutEffect(key.key(), QUEUE, queue.name(), key.reason());
@@ -118,6 +140,30 @@ public final class PolicyReach {
     } else if (wins(
         QUEUE, queue.name(), choice.policy(queue, policy.operator()), choice.ties(queue))) {
       queues.add(queue);
+      PolicyDefinition former = before.policy(queue, policy.operator());
+      if (former != null && !former.name().equals(policy.name())) {
+        addDisplaced(QUEUE, queue.name(), former, keysFrom(former, queue));
+      }
+    }
+  }
+
+  /** Without the keys for which the queue uses the value of another source. */
+  private Stream<String> keysFrom(PolicyDefinition former, QueueDefinition queue) {
+    return explain(queue, former, catalog.policy(queue, !former.operator())).stream()
+        .map(SettingExplanation.Entry::setting)
+        .filter(one -> !one.state().equals(ExplainedSetting.OVERRIDDEN))
+        .map(ExplainedSetting::key);
+  }
+
+  private void addDisplaced(
+      String kind, String name, PolicyDefinition former, Stream<String> keys) {
+    List<String> lost = keys.filter(key -> !policy.settings().containsKey(key)).sorted().toList();
+    String before = "it displaces " + name(former) + " in";
+    if (lost.isEmpty()) {
+      displacedWithoutLoss.add(before, kind, name, "");
+    } else {
+      displacedWithLoss.add(
+          before, kind, name, ", which turns off " + String.join(", ", lost) + " there");
     }
   }
 
@@ -155,13 +201,18 @@ public final class PolicyReach {
   }
 
   public Summary summary() {
+    List<String> losses = displacedWithLoss.toList();
     return new Summary(
         queues.stream().map(QueueDefinition::name).limit(MAX_NAMES).toList(),
         queues.size(),
         exchanges.stream().limit(MAX_NAMES).toList(),
         exchanges.size(),
         passedOver.toList(),
-        ties.toList());
+        ties.toList(),
+        Stream.concat(losses.stream(), displacedWithoutLoss.toList().stream())
+            .limit(MAX_SENTENCES)
+            .toList(),
+        !losses.isEmpty());
   }
 
   /**
@@ -175,7 +226,8 @@ public final class PolicyReach {
         .toList();
   }
 
-  private List<String> keysWithoutEffect() {
+  /** One sentence for each reason why a key does nothing where the policy applies. */
+  public List<String> keysWithoutEffect() {
     if (policy.appliesTo().equals("exchanges")) {
       return policy.settings().keySet().stream()
           .filter(key -> !PolicyDefinition.isOfExchanges(key))
@@ -203,13 +255,18 @@ public final class PolicyReach {
    * @param other the queue's policy if this is an operator policy, and the other way round
    */
   private List<UnusedSetting> unusedIn(QueueDefinition queue, @Nullable PolicyDefinition other) {
-    boolean isOperator = policy.operator();
     return EffectiveSettings.unused(
         policy.fits(queue.queueType())
-            ? new SettingExplanation(
-                    catalog, queue, isOperator ? other : policy, isOperator ? policy : other, 0)
-                .ofPolicy(isOperator)
+            ? explain(queue, policy, other)
             : EffectiveSettings.ofMisfit(policy, queue.queueType()));
+  }
+
+  private List<SettingExplanation.Entry> explain(
+      QueueDefinition queue, PolicyDefinition one, @Nullable PolicyDefinition other) {
+    boolean isOperator = one.operator();
+    return new SettingExplanation(
+            catalog, queue, isOperator ? other : one, isOperator ? one : other, 0)
+        .ofPolicy(isOperator);
   }
 
   /** A queue such as the policy is meant for. */
