@@ -140,3 +140,21 @@ test('the last administrator stays, and Revoke all asks first', async ({ page, o
   await button(page, 'all in own for guest').waitFor({ state: 'detached' })
   expect(await api('GET', 'vhosts/own/permissions')).toEqual([])
 })
+
+test('an edit of permissions keeps what someone else has changed meanwhile', async ({ page, open }) => {
+  const topic = { exchange: 'amq.topic', write: '.*', read: '.*' }
+  await api('PUT', 'users/joe', { password_hash: '', tags: '' })
+  await api('PUT', 'permissions/%2F/joe', ALL)
+  await api('PUT', 'topic-permissions/%2F/joe', topic)
+  await open('access')
+  for (const [edit, path, stored] of [['in / for joe', 'permissions/%2F/joe', ALL], ['Edit … joe for amq.topic in /', 'topic-permissions/%2F/joe', topic]]) {
+    await button(page, edit, false).click()
+    await fill(page, { Read: '^mine' })
+    await api('PUT', path, { ...stored, write: '^$' })
+    await submit(page, 'Save')
+    expect([await api('GET', path)].flat()).toMatchObject([{ write: '^$', read: '^mine' }])
+  }
+
+  await button(page, 'Delete … joe').click()
+  await expect(dialog(page).getByText('This cannot be undone.')).toHaveCount(1)
+})

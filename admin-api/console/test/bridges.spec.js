@@ -175,3 +175,39 @@ test('the messages of a queue are moved by a shovel', async ({ page, open, conne
   await page.getByRole('link', { name: 'moved.to' }).click()
   await expect.poll(() => messagesIn(channel, 'moved.to')).toBe(1)
 })
+
+test('a shovel names a mistyped queue beforehand, and its source names the shovel', async ({ page, open, connect }) => {
+  const channel = await connect()
+  await Promise.all(['dead', 'revived'].map((queue) => channel.assertQueue(queue)))
+  await open('bridges')
+  await button(page, 'New shovel').click()
+  await fillShovel(page, 'reviving', 'Dead', 'Revived')
+  await expect(page.getByRole('group', { name: 'Source' })).toContainText('The queue Dead does not exist in /. The shovel will make it.')
+  await field(page, 'Further settings').fill('dest-predeclared = true')
+  await expect(page.getByRole('group', { name: 'Destination' })).toContainText('The queue Revived does not exist in /. The shovel will wait for it.')
+  await fillShovel(page, 'reviving', 'dead', 'revived')
+  await expect(dialog(page)).not.toContainText('does not exist')
+  await submit(page, 'Create')
+  await row(page, 'Shovels', /^reviving.*running/).waitFor()
+
+  await open('queues/%2F/dead')
+  await page.getByText('The shovel reviving consumes from this queue.').waitFor()
+  await expect(page.getByText('None.', { exact: true })).toHaveCount(0)
+})
+
+test('an edit of a bridge keeps what someone else has changed meanwhile', async ({ page, open }) => {
+  const bridges = [
+    ['shovel', 'Edit … joint', { 'src-uri': 'amqp://', 'src-queue': 'left', 'dest-uri': 'amqp://', 'dest-queue': 'right' }],
+    ['federation-upstream', 'Edit … upstream joint', { uri: 'amqp:///shop' }],
+  ]
+  await Promise.all(bridges.map(([component, , value]) => api('PUT', `parameters/${component}/%2F/joint`, { value })))
+  await open('bridges')
+  for (const [component, edit, value] of bridges) {
+    const path = `parameters/${component}/%2F/joint`
+    await button(page, edit).click()
+    await field(page, 'Further settings').fill('reconnect-delay = 9')
+    await api('PUT', path, { value: { ...value, 'ack-mode': 'on-publish' } })
+    await submit(page, 'Save')
+    expect((await api('GET', path)).value).toEqual({ ...value, 'ack-mode': 'on-publish', 'reconnect-delay': 9 })
+  }
+})

@@ -1,4 +1,4 @@
-import { api, button, cluster, expect, field, logIn, submit, test } from './fixtures.js'
+import { api, button, cluster, dialog, expect, field, logIn, row, submit, test } from './fixtures.js'
 
 const declare = (name, type = 'classic') => api('PUT', `queues/%2F/${name}`, { durable: true, type })
 const reach = (page) => page.getByRole('group', { name: 'Where it applies' })
@@ -32,6 +32,7 @@ test('a pattern shows the queues to which the policy will really apply', async (
   await expect(reach(page)).toContainText('invalid pattern')
   await field(page, 'Pattern').fill('^typed\\.')
   await button(page, 'Save').click()
+  await submit(page, 'Save anyway')
 
   await expect(policyRow(page, 'Policies', 'typed')).toContainText('max-length = 1000')
   expect((await api('GET', 'policies/%2F/typed')).definition).toEqual({ 'dead-letter-routing-key': '2024', 'max-length': 1000 })
@@ -83,7 +84,8 @@ test('an edit keeps the values whose lines are untouched', async ({ page, open }
   await open('policies')
   await button(page, 'Edit spaced').click()
   await field(page, 'Settings').fill((await field(page, 'Settings').inputValue()).replace('= 5', '= 6').replace('dead ', 'dead'))
-  await submit(page, 'Save')
+  await button(page, 'Save').click()
+  await submit(page, 'Save anyway')
 
   expect((await api('GET', 'policies/%2F/spaced')).definition).toEqual({ 'dead-letter-exchange': 'dead', 'dead-letter-routing-key': ' key ', 'max-length': 6 })
 })
@@ -145,4 +147,54 @@ test('a policy that removes messages asks first, and can be undone', async ({ pa
   await expect(page.getByText('2 of 2 messages').first()).toBeVisible()
   await expect.poll(async () => (await api('GET', 'queues/%2F/slipped')).messages).toBe(3)
   expect((await api('GET', 'policies')).map((one) => one.name)).not.toContain('slip')
+})
+
+test('a policy that displaces another asks first, and the queue shows what it has lost', async ({ page, open, check }) => {
+  await declare('orders.new')
+  await api('PUT', 'policies/%2F/dl', { pattern: '^orders\\.', definition: { 'dead-letter-exchange': 'amq.fanout' } })
+  const loss = "It displaces policy 'dl' in queue 'orders.new', which turns off dead-letter-exchange there."
+  await open('policies')
+  await begin(page, 'New policy', 'big', '^orders', 'max-length = 1000')
+  await field(page, 'Priority').fill('5')
+  await expect(reach(page)).toContainText(loss)
+  await button(page, 'Save').click()
+  await expect(button(page, 'Cancel')).toBeFocused()
+  await expect(dialog(page)).toContainText(loss)
+  await check('policy-displaces')
+  expect((await api('GET', 'queues/%2F/orders.new')).policy).toBe('dl')
+  await submit(page, 'Save anyway')
+
+  await open('queues/%2F/orders.new')
+  await expect(row(page, 'Settings', /^dead-letter-exchange/)).toContainText(/policy dl.*overridden because policy 'big' comes first/)
+})
+
+test('a mistyped key or exchange of a policy is named before it is saved', async ({ page, open }) => {
+  await declare('cased')
+  await open('policies')
+  await begin(page, 'New policy', 'cased', '^cased$', 'x-message-ttl = 5000')
+  await button(page, 'Save').click()
+  await expect(dialog(page).getByRole('alert')).toContainText('did you mean message-ttl?')
+  await field(page, 'Settings').fill('dead-letter-exchange = AMQ.fanout')
+  await button(page, 'Save').click()
+  await expect(dialog(page)).toContainText("dead-letter-exchange has no effect in queue 'cased', because there is no exchange 'AMQ.fanout'.")
+  await button(page, 'Cancel').click()
+  await field(page, 'Settings').fill('dead-letter-exchange = amq.fanout')
+  await submit(page, 'Save')
+  expect((await api('GET', 'policies/%2F/cased')).definition).toEqual({ 'dead-letter-exchange': 'amq.fanout' })
+})
+
+test('an edit of a policy keeps what someone else has changed meanwhile', async ({ page, open }) => {
+  const put = (priority, definition) => api('PUT', 'policies/%2F/shared', { pattern: '^shared', priority, definition })
+  await put(0, { 'max-length': 5, expires: 90000 })
+  await open('policies')
+  await button(page, 'Edit shared').click()
+  await field(page, 'Settings').fill('max-length = 6')
+  await put(0, { 'max-length': 7, expires: 90000 })
+  await button(page, 'Save').click()
+  await expect(dialog(page).getByRole('alert')).toContainText('Someone else has changed max-length')
+  await put(3, { 'max-length': 5, expires: 90000, 'message-ttl': 60000 })
+  await submit(page, 'Save')
+
+  const { priority, definition } = await api('GET', 'policies/%2F/shared')
+  expect([priority, definition]).toEqual([3, { 'max-length': 6, 'message-ttl': 60000 }])
 })

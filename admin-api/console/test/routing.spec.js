@@ -198,3 +198,18 @@ test('a story ends in the trash', async ({ page, open, connect, check }) => {
   await expect(story).toContainText('quorate trash restore --id')
   await check('story-with-trash')
 })
+
+test('a mistyped binding key shows its outer space, and a name of dots is explained', async ({ page, open }) => {
+  await api('PUT', 'queues/%2F/spaced', { durable: true })
+  await open('queues/%2F/spaced')
+  await page.locator('form').filter({ has: button(page, 'Bind') }).getByLabel('Routing key').fill('order.# ')
+  await button(page, 'Bind').click()
+  await page.getByText("The routing key begins or ends with a space: expected 'order.#'").waitFor()
+  await expect(page.getByRole('table', { name: 'Bindings' })).toContainText('order.#␣')
+
+  await open('queues')
+  await button(page, 'New queue').first().click()
+  await page.getByRole('dialog').getByLabel('Name', { exact: true }).fill('..')
+  await button(page.getByRole('dialog'), 'Declare').click()
+  await expect(page.getByRole('dialog').getByRole('alert')).toContainText("A browser cannot send the name '..'.")
+})

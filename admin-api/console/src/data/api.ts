@@ -1,7 +1,8 @@
 // All that pages use of the data layer. docs/contributing/console.md has its rules.
 export { refresh } from './cache'
-export { change, create, forEach } from './change'
+export { change, changeForWarning, create, forEach } from './change'
 export { ApiError } from './client'
+export { withEdits } from './edits'
 export { download, save } from './files'
 export { useFreshness, usePulse } from './freshness'
 export { ExactNumber, parseJson } from './json'

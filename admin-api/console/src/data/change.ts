@@ -12,11 +12,11 @@ const TRIAL: string = '/quorate/v1/transform'
 let timers: number[] = []
 
 /** Asks the node for a change. Afterwards all that is on the screen is read again, also if the change has failed, because a part of it may have been made. */
-export async function change<M extends Exclude<Method, 'get'>, R extends Route<M>>(method: M, route: R, parts: Parts<R, M>) {
+async function request<M extends Exclude<Method, 'get'>, R extends Route<M>>(method: M, route: R, parts: Parts<R, M>) {
   const { query, body } = parts as AnyParts
   const isPlan = route === TRIAL || query?.dry_run === true || (body as { plan?: unknown } | undefined)?.plan === true
   try {
-    return (await send(method, route, parts as AnyParts)).json() as Reply<R, M>
+    return await send(method, route, parts as AnyParts)
   } catch (error) {
     const isInDoubt = !isPlan && error instanceof ApiError && error.status === 0
     throw isInDoubt ? new ApiError(0, error.error, 'The node did not reply, so it is unknown whether this was done.') : error
@@ -27,6 +27,12 @@ export async function change<M extends Exclude<Method, 'get'>, R extends Route<M
     }
   }
 }
+
+/** Makes a change, and returns the reply. */
+export const change = async <M extends Exclude<Method, 'get'>, R extends Route<M>>(method: M, route: R, parts: Parts<R, M>) => (await request(method, route, parts)).json() as Reply<R, M>
+
+/** Makes a change, and returns what the node warns of, if anything. */
+export const changeForWarning = async <M extends Exclude<Method, 'get'>, R extends Route<M>>(method: M, route: R, parts: Parts<R, M>) => (await request(method, route, parts)).warning
 
 type Creating = { [R in Route<'put'>]: paths[R]['put'] extends { parameters: { header?: infer Header } } ? ([Header] extends [undefined] ? never : R) : never }[Route<'put'>]
 

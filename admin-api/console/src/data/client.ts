@@ -37,6 +37,11 @@ const client = createClient<Record<string, Record<Method, { parameters: AnyParts
 
 /** The only place that sends a request. */
 export async function send(method: Method, route: string, { path, query, body, headers }: AnyParts, { signal, timeoutMs }: { signal?: AbortSignal; timeoutMs?: number } = {}) {
+  // The browser would resolve these as folders, also if they were escaped, and so ask for another route.
+  const dots = Object.values(path ?? {}).find((part) => part === '.' || part === '..')
+  if (dots) {
+    throw new ApiError(400, 'bad_request', `A browser cannot send the name '${String(dots)}'. Choose another name, or use the command line.`)
+  }
   const timeout = AbortSignal.timeout(timeoutMs ?? (route.startsWith('/definitions') ? FILE_TIMEOUT_MS : TIMEOUT_MS))
   const { data, error, response } = await client
     .request(method, route, { params: { path, query }, body, headers, parseAs: 'text', signal: signal ? AbortSignal.any([signal, timeout]) : timeout })

@@ -1,7 +1,7 @@
 import { Link2 } from 'lucide-preact'
 import { useId, useState } from 'preact/hooks'
-import { type Schema, change, useLoad, useRead } from '../data/api'
-import { parseSettings, settingLines } from '../format'
+import { type Schema, change, changeForWarning, useLoad, useRead } from '../data/api'
+import { parseSettings, sentence, settingLines } from '../format'
 import { exchangeLink, link } from '../route'
 import { Button, Choice, Dialog, Empty, Form, Lines, Notice, Problem, Row, Section, Table, Text } from '../ui'
 import { offerUndo } from './undo'
@@ -15,7 +15,10 @@ type End = 'queue' | 'exchange' | 'source'
 const pathOf = ({ vhost, source, destination, destination_type: type }: Wanted) => ({ vhost, source, kind: type === 'queue' ? 'q' : 'e', destination })
 
 const bind = (binding: Wanted) =>
-  change('post', '/bindings/{vhost}/e/{source}/{kind}/{destination}', { path: pathOf(binding), body: { routing_key: binding.routing_key, arguments: binding.arguments } })
+  changeForWarning('post', '/bindings/{vhost}/e/{source}/{kind}/{destination}', { path: pathOf(binding), body: { routing_key: binding.routing_key, arguments: binding.arguments } })
+
+/** A space at the start or the end of a key decides what matches, and would not be seen. */
+const Key = ({ text }: { text: string }) => <code>{text.replace(/^\s+|\s+$/g, (spaces) => '␣'.repeat(spaces.length))}</code>
 
 const useExchanges = (vhost: string) =>
   (useRead('/exchanges/{vhost}', { path: { vhost }, query: { columns: 'name,type,auto_delete' } }, { everyMs: 15_000 }).value ?? []).filter((one) => one.name !== '')
@@ -39,13 +42,15 @@ function NewBinding({ vhost, name, end }: { vhost: string; name: string; end: En
   const [exchange, setExchange] = useState('amq.topic')
   const [key, setKey] = useState('')
   const [settings, setSettings] = useState('')
+  const [warning, setWarning] = useState<string>()
   const isToQueue = end === 'source' && kind === 'queue'
   const ends = end === 'source'
     ? { source: name, destination: isToQueue ? queue : exchange, destination_type: kind }
     : { source: exchange, destination: name, destination_type: end }
   const isByHeaders = exchanges.find((one) => one.name === ends.source)?.type === 'headers'
   const add = async () => {
-    await bind({ vhost, ...ends, routing_key: key, arguments: parseSettings(settings) })
+    setWarning(undefined)
+    setWarning(await bind({ vhost, ...ends, routing_key: key, arguments: parseSettings(settings) }))
     setKey('')
     setSettings('')
   }
@@ -59,6 +64,7 @@ function NewBinding({ vhost, name, end }: { vhost: string; name: string; end: En
         <Text label={end === 'source' ? 'Binding key' : 'Routing key'} value={key} onValue={setKey} />
         <Lines label="Arguments" value={settings} onValue={setSettings} rows={isByHeaders ? 3 : 1} hint={isByHeaders ? 'One a line, such as x-match = all and region = eu.' : 'One KEY = VALUE a line. None are needed.'} />
       </Row>
+      {warning && <Notice severity="warning" role="status" title="The binding is made.">{sentence(warning)}</Notice>}
     </Form>
   )
 }
@@ -77,7 +83,7 @@ function Unbinding({ binding, onClose }: { binding: Binding; onClose: () => void
   }
   return (
     <Dialog title={`Unbind ${destination} from ${source}?`} onClose={onClose}>
-      <p>The {type} no longer gets the messages of this binding{binding.routing_key && <>, which has the key <code>{binding.routing_key}</code></>}.</p>
+      <p>The {type} no longer gets the messages of this binding{binding.routing_key && <>, which has the key <Key text={binding.routing_key} /></>}.</p>
       {isAutoDelete && <Notice severity="warning">The exchange is deleted with its last binding, and then Undo cannot bind it again.</Notice>}
       <p class="quiet">Undo brings the binding back, but not the messages that were published without it.</p>
       <Form action={unbind} danger submit="Unbind" onCancel={onClose} />
@@ -115,7 +121,7 @@ export function Bindings({ vhost, name, end = 'queue' }: { vhost: string; name: 
         empty={<Empty icon={Link2} title={none}>{advice}</Empty>}
         columns={[
           { name: end === 'source' ? 'To' : 'From', cell: (one) => <OtherEnd binding={one} end={end} /> },
-          { name: 'Key', cell: (one) => one.routing_key && <code>{one.routing_key}</code> },
+          { name: 'Key', cell: (one) => one.routing_key && <Key text={one.routing_key} /> },
           { name: 'Arguments', cell: (one) => Object.entries(one.arguments).map(([key, text]) => <div key={key}><code>{settingLines({ [key]: text })}</code></div>) },
           { name: '', cell: (one) => <Button onClick={() => setRemoved(one)}>Unbind …<span class="hidden"> {end === 'source' ? one.destination : one.source} {one.routing_key}</span></Button> },
         ]}

@@ -1,6 +1,6 @@
 // What the forms of shovels and of upstreams have in common. A form writes back as it was whatever the user has not changed.
 import { useState } from 'preact/hooks'
-import { change, create, useVhosts } from '../data/api'
+import { change, create, read, useVhosts, withEdits } from '../data/api'
 import { parseSettings, settingLines } from '../format'
 import { Choice, Lines, Row, Text } from '../ui'
 
@@ -24,9 +24,17 @@ export function useDefinition(component: string, stored?: Stored) {
   const [name, setName] = useState(stored?.name ?? '')
   const [chosen, setVhost] = useState(stored?.vhost)
   const vhost = chosen ?? vhosts[0] ?? '/'
-  const save = (value: Keys) => {
-    const parts = { path: { component, vhost, name }, body: { value } }
-    return stored ? change('put', ROUTE, parts) : create(ROUTE, parts)
+  const save = async (value: Keys) => {
+    const path = { component, vhost, name }
+    if (!stored) {
+      return create(ROUTE, { path, body: { value } })
+    }
+    // The route of one parameter would bring its secrets into the browser.
+    const current = (await read('/parameters/{component}/{vhost}', { path: { component, vhost } })).find((one) => one.name === name)
+    if (!current) {
+      throw new Error('Someone else has deleted it meanwhile, so nothing is saved.')
+    }
+    return change('put', ROUTE, { path, body: { value: withEdits(current.value as Keys, stored.keys, value) } })
   }
   const fields = !stored && (
     <Row>
@@ -65,14 +73,15 @@ export function usePlace(label: string, preset: string, stored?: unknown) {
       {place === BY_URI && <Text label="URI" value={text} onValue={setText} hint={hint} required />}
     </>
   )
-  return { fields, isMoved, uri: stored === undefined || isMoved ? entered : stored }
+  return { fields, vhost: place, isMoved, uri: stored === undefined || isMoved ? entered : stored }
 }
 
 /** The keys that have no field of their own. */
 export function useFurtherKeys(all: Keys, shown: string[], example: string) {
   const stored = Object.fromEntries(Object.entries(all).filter(([key]) => !shown.includes(key)))
   const [lines, setLines] = useState(settingLines(stored))
-  const read = () => {
+  const isOn = (key: string) => new RegExp(`^${key}\\s*=\\s*true\\s*$`, 'm').test(lines)
+  const parse = () => {
     const keys = parseSettings(lines, stored)
     const twice = Object.keys(keys).find((key) => shown.includes(key))
     if (twice) {
@@ -80,5 +89,5 @@ export function useFurtherKeys(all: Keys, shown: string[], example: string) {
     }
     return keys
   }
-  return { read, field: <Lines label="Further settings" value={lines} onValue={setLines} rows={3} hint={`RabbitMQ's keys, one a line, such as ${example}.`} /> }
+  return { parse, isOn, field: <Lines label="Further settings" value={lines} onValue={setLines} rows={3} hint={`RabbitMQ's keys, one a line, such as ${example}.`} /> }
 }

@@ -17,7 +17,7 @@ function UpstreamEditor({ stored, onClose }: { stored?: Stored; onClose: () => v
   const place = usePlace('Take from', BY_URI, stored?.keys.uri)
   const further = useFurtherKeys(stored?.keys ?? {}, ['uri'], 'max-hops = 2')
   const save = async () => {
-    await definition.save({ ...further.read(), uri: place.uri })
+    await definition.save({ ...further.parse(), uri: place.uri })
     onClose()
   }
   return (

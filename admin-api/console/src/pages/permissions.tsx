@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { type Schema, change, create } from '../data/api'
+import { type Schema, change, create, read, withEdits } from '../data/api'
 import { Button, Choice, Dialog, Form, Question, Text } from '../ui'
 
 type Permission = Schema<'Permissions'>
@@ -47,7 +47,8 @@ export function PermissionEditor({ permission: { user, vhost, ...stored }, isMe,
   const [isRevoking, setRevoking] = useState(false)
   const path = { vhost, user }
   const save = async () => {
-    await change('put', ROUTE, { path, body: rights })
+    const current = await read(ROUTE, { path })
+    await change('put', ROUTE, { path, body: withEdits<Rights>({ configure: current.configure, write: current.write, read: current.read }, stored, rights) })
     onClose()
   }
   return isRevoking ? (

@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks'
-import { type Schema, change, create, useOnce } from '../data/api'
-import { parseSettings, settingLines } from '../format'
-import { Choice, Dialog, Form, Lines, Problem, Row, Text } from '../ui'
+import { type Schema, change, create, read, useOnce, withEdits } from '../data/api'
+import { parseSettings, sentence, settingLines } from '../format'
+import { Choice, Dialog, Form, Lines, Notice, Problem, Row, Text } from '../ui'
 import { type Impact, Removals, isHarmful, makeChange, policyRoute } from './impact'
-import { Reach } from './policy-reach'
+import { Displaced, Reach, readReach } from './policy-reach'
 
 export type Policy = Schema<'Policy'>
 
@@ -19,6 +19,13 @@ export const TARGETS: Record<string, string> = {
 
 export const kindOf = (isOperator: boolean) => (isOperator ? 'operator policy' : 'policy')
 
+type Rule = Omit<Policy, 'vhost' | 'name'>
+
+const fieldsOf = (rule: Rule) => ({ pattern: rule.pattern, 'apply-to': rule['apply-to'], priority: rule.priority })
+
+const candidateOf = ({ vhost, name, pattern, priority, 'apply-to': appliesTo, definition }: Policy, isOperator: boolean) =>
+  ({ vhost, name, isOperator, pattern, appliesTo, priority, keys: Object.keys(definition) })
+
 /** Also of lines whose values are not typed yet. */
 const keysIn = (lines: string) => [...lines.matchAll(/^([^=\s]+)[ \t]*=/gm)].map((match) => match[1])
 
@@ -31,31 +38,41 @@ export function PolicyEditor({ policy, isOperator, vhosts, onClose }: { policy?:
   const [appliesTo, setAppliesTo] = useState(policy?.['apply-to'] ?? 'queues')
   const [priority, setPriority] = useState(String(policy?.priority ?? 0))
   const [settings, setSettings] = useState(settingLines(policy?.definition ?? {}))
-  const [plan, setPlan] = useState<Impact>()
+  const [plan, setPlan] = useState<{ impact: Impact; reach: Schema<'Matches'> }>()
   const kind = kindOf(isOperator)
-  const put = (isPlan: boolean) => {
-    const parts = {
-      path: { vhost, policy: name },
-      query: { dry_run: isPlan },
-      body: { pattern, 'apply-to': appliesTo, priority: Number(priority), definition: parseSettings(settings, policy?.definition) },
+  const path = { vhost, policy: name }
+  const readRule = async () => {
+    const fields = { pattern, 'apply-to': appliesTo, priority: Number(priority) }
+    const definition = parseSettings(settings, policy?.definition)
+    if (!policy) {
+      return { ...fields, definition }
     }
+    const current = await read(isOperator ? '/operator-policies/{vhost}/{policy}' : '/policies/{vhost}/{policy}', { path })
+    return { ...withEdits(fieldsOf(current), fieldsOf(policy), fields), definition: withEdits(current.definition, policy.definition, definition) }
+  }
+  const put = (body: Rule, isPlan: boolean) => {
+    const parts = { path, query: { dry_run: isPlan }, body }
     return policy ? change('put', policyRoute(isOperator), parts) : create(policyRoute(isOperator), parts)
   }
   const apply = async () => {
-    await makeChange(`The ${kind} ${name} is saved.`, plan, () => put(false))
+    await makeChange(`The ${kind} ${name} is saved.`, plan?.impact, async () => put(await readRule(), false))
     onClose()
   }
   const save = async () => {
-    const impact = await put(true)
-    return isHarmful(impact) ? setPlan(impact) : apply()
+    const rule = await readRule()
+    const impact = await put(rule, true)
+    const reach = await readReach(candidateOf({ vhost, name, ...rule }, isOperator))
+    return impact && (reach.turns_off_keys || impact.doubts.length > 0 || isHarmful(impact)) ? setPlan({ impact, reach }) : apply()
   }
   const title = policy ? `Edit ${kind} ${policy.name}` : `New ${kind}`
   const targets = Object.entries(TARGETS).filter(([value]) => !isOperator || value === policy?.['apply-to'] || !['exchanges', 'all'].includes(value))
   const example = appliesTo === 'exchanges' ? 'alternate-exchange = unrouted' : appliesTo === 'streams' ? 'max-age = 7D' : 'message-ttl = 60000 or max-length = 100000'
   return plan ? (
     <Dialog key="question" title={title} onClose={onClose}>
-      <Removals impact={plan} />
-      <Form action={apply} submit="Save and remove the messages" danger onCancel={() => setPlan(undefined)} />
+      <Displaced reach={plan.reach} />
+      {plan.impact.doubts.map((doubt) => <Notice key={doubt} severity="warning">{sentence(doubt)}</Notice>)}
+      {isHarmful(plan.impact) && <Removals impact={plan.impact} />}
+      <Form action={apply} submit={isHarmful(plan.impact) ? 'Save and remove the messages' : 'Save anyway'} danger onCancel={() => setPlan(undefined)} />
     </Dialog>
   ) : (
     <Dialog title={title} isLarge onClose={onClose}>
@@ -79,7 +96,7 @@ export function PolicyEditor({ policy, isOperator, vhosts, onClose }: { policy?:
 }
 
 export function PolicyDeletion({ policy, isOperator, onClose }: { policy: Policy; isOperator: boolean; onClose: () => void }) {
-  const { vhost, name, pattern, priority } = policy
+  const { vhost, name } = policy
   const kind = kindOf(isOperator)
   const remove = (isPlan: boolean) => change('delete', policyRoute(isOperator), { path: { vhost, policy: name }, query: { dry_run: isPlan } })
   const { value: plan, error } = useOnce(() => remove(true))
@@ -89,7 +106,7 @@ export function PolicyDeletion({ policy, isOperator, onClose }: { policy: Policy
   }
   return (
     <Dialog title={`Delete ${kind} ${name}?`} onClose={onClose}>
-      <Reach policy={{ vhost, name, isOperator, pattern, appliesTo: policy['apply-to'], priority, keys: Object.keys(policy.definition) }} />
+      <Reach policy={candidateOf(policy, isOperator)} />
       <Problem error={error} />
       {isHarmful(plan) ? <Removals impact={plan} /> : plan && <p>Its settings end there, and the next {kind} that matches takes over. This cannot be undone.</p>}
       {plan ? <Form action={run} submit="Delete" danger onCancel={onClose} /> : !error && <p role="status">Counting messages …</p>}

@@ -1,4 +1,4 @@
-import { type Schema, useRead } from '../data/api'
+import { type Schema, read, useRead } from '../data/api'
 import { count, plural, sentence } from '../format'
 import { Notice, Problem } from '../ui'
 
@@ -14,6 +14,22 @@ export interface Candidate {
 }
 
 const MAX_NAMES = 8
+
+const MATCHES = '/quorate/v1/policies/{vhost}/matches'
+
+const partsOf = ({ vhost, name, isOperator, pattern, appliesTo, priority, keys }: Candidate) =>
+  ({ path: { vhost }, query: { name, operator: isOperator, pattern, 'apply-to': appliesTo, priority, keys: keys.join(',') } })
+
+export const readReach = (policy: Candidate) => read(MATCHES, partsOf(policy))
+
+/** The policies that queues and exchanges lose to another one. */
+export function Displaced({ reach }: { reach: Schema<'Matches'> }) {
+  const lines = reach.displaced.map((one) => <div key={one}>{sentence(one)}</div>)
+  if (reach.turns_off_keys) {
+    return <Notice severity="warning">{lines}<div>Only one policy applies to each. To keep a setting, add it to this one.</div></Notice>
+  }
+  return lines.length > 0 ? <div class="quiet">{lines}</div> : null
+}
 
 function Names({ kind, names, all }: { kind: string; names: string[]; all: number }) {
   const shown = names.slice(0, MAX_NAMES)
@@ -41,13 +57,12 @@ function Targets({ reach, title }: { reach: Schema<'Matches'>; title: string }) 
  * @param isDraft whether the user is writing the policy, and so should learn what keeps it from other names
  */
 export function Reach({ policy, isDraft }: { policy: Candidate; isDraft?: boolean }) {
-  const { vhost, name, isOperator, pattern, appliesTo, priority, keys } = policy
-  const query = { name, operator: isOperator, pattern, 'apply-to': appliesTo, priority, keys: keys.join(',') }
-  const { value, error } = useRead('/quorate/v1/policies/{vhost}/matches', { path: { vhost }, query }, { subject: 'reach' })
+  const { value, error } = useRead(MATCHES, partsOf(policy), { subject: 'reach' })
   return (
     <div class="stack" role="group" aria-label="Where it applies" aria-live="polite">
       <Problem error={error} />
       {value && <Targets reach={value} title={isDraft ? 'It will apply to' : 'It applies to'} />}
+      {isDraft && value && <Displaced reach={value} />}
       {isDraft && value?.ties.map((tie) => <Notice key={tie} severity="warning">{sentence(tie)}</Notice>)}
       {isDraft && value && value.passed_over.length > 0 && <div class="quiet">{value.passed_over.map((note) => <div key={note}>{sentence(note)}</div>)}</div>}
     </div>

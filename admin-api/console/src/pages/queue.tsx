@@ -53,14 +53,19 @@ function QueueFigures({ queue }: { queue: Schema<'Queue'> }) {
 function Consumers({ queue }: { queue: Schema<'Queue'> }) {
   const consumers = useRead('/consumers/{vhost}', { path: { vhost: queue.vhost }, query: { queue: queue.name } })
   const isStream = queue.type === 'stream'
+  // The list has only the consumers of connections, and the figure of the queue has all.
+  const hasOthers = consumers.value !== undefined && (queue.consumers ?? 0) > consumers.value.length
+  const shovels = (useRead('/shovels', hasOthers ? {} : null).value ?? []).filter((one) => one.src_vhost === queue.vhost && one.src_queue === queue.name && one.state === 'running')
+  const others = shovels.length > 0 ? 'No client consumes from it.' : 'Its consumers are bridges, or clients that you may not see.'
   return (
     <Section title="Consumers">
       <Problem error={consumers.error} />
+      {shovels.map((one) => <p key={link(one.vhost, one.name)}>The shovel <a href={link('bridges')}>{one.name}</a> consumes from this queue.</p>)}
       <Table<Consumer>
         label="Consumers"
         items={consumers.value}
         keyOf={(one) => one.id + one.consumer_tag}
-        empty="None."
+        empty={hasOthers ? others : 'None.'}
         columns={[
           { name: 'Client', cell: (one) => <a href={link('connections') + query({ filter: one.channel_details.connection_name })}>{settingText(one.channel_details.user_provided_name ?? one.channel_details.user)}, {one.channel_details.peer_host}</a> },
           { name: 'Tag', wide: true, cell: (one) => <code>{one.consumer_tag}</code> },

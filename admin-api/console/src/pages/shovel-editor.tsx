@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
-import { type Schema, read, useOnce } from '../data/api'
+import { type Schema, read, useOnce, useRead } from '../data/api'
 import { settingText } from '../format'
-import { Choice, Dialog, Facts, Form, Loading, Problem, Row, Text } from '../ui'
+import { Choice, Dialog, Facts, Form, Loading, Notice, Problem, Row, Text } from '../ui'
 import { BY_URI, type Keys, type Stored, useDefinition, useFurtherKeys, usePlace } from './bridge-fields'
 
 type Shovel = Schema<'Shovel'>
@@ -9,6 +9,15 @@ type Shovel = Schema<'Shovel'>
 const SIDES = {
   src: { title: 'Source', place: 'Take from', neither: 'Address in the further settings', keyHint: undefined },
   dest: { title: 'Destination', place: 'Send to', neither: 'The route of each message, or other', keyHint: 'Empty: each message keeps its own.' },
+}
+
+/** A mistyped name would give a new queue, and no error. */
+function MissingQueue({ vhost, queue, isPredeclared }: { vhost: string; queue: string; isPredeclared: boolean }) {
+  const { error } = useRead('/queues/{vhost}/{queue}', vhost === BY_URI || queue === '' ? null : { path: { vhost, queue } }, { everyMs: false })
+  if (error?.status !== 404) {
+    return null
+  }
+  return <Notice severity="warning" role="status">The queue <bdi>{queue}</bdi> does not exist in <bdi>{vhost}</bdi>. The shovel will {isPredeclared ? 'wait for' : 'make'} it.</Notice>
 }
 
 /** The fields of one end. `stored` is missing for a new shovel. */
@@ -34,12 +43,13 @@ function useEnd(side: keyof typeof SIDES, vhost: string, stored?: Keys) {
     }
     return keys
   }
-  const fields = (
+  const fields = (isPredeclared: boolean) => (
     <fieldset>
       <legend>{words.title}</legend>
       {place.fields}
       <Choice label="Kind" value={kind} onValue={setKind} options={[['queue', 'Queue'], ['exchange', 'Exchange'], ['', words.neither]]} />
       {kind === 'queue' && <Text label="Queue" value={name} onValue={setName} required />}
+      {kind === 'queue' && <MissingQueue vhost={place.vhost} queue={name} isPredeclared={isPredeclared} />}
       {kind === 'exchange' && <Text label="Exchange" value={name} onValue={setName} required={get('exchange') !== ''} />}
       {kind === 'exchange' && <Text label="Routing key" value={key} onValue={setKey} hint={words.keyHint} />}
     </fieldset>
@@ -53,13 +63,13 @@ function ShovelForm({ stored, onClose }: { stored?: Stored & Pick<Shovel, 'src_v
   const destination = useEnd('dest', stored ? stored.dest_vhost ?? BY_URI : definition.vhost, stored?.keys)
   const further = useFurtherKeys(stored?.keys ?? {}, [...source.shown, ...destination.shown], 'src-prefetch-count = 100')
   const save = async () => {
-    await definition.save(destination.addTo(source.addTo(further.read())))
+    await definition.save(destination.addTo(source.addTo(further.parse())))
     onClose()
   }
   return (
     <Form action={save} submit={stored ? 'Save' : 'Create'} onCancel={onClose}>
       {definition.fields}
-      <Row>{source.fields}{destination.fields}</Row>
+      <Row>{source.fields(further.isOn('src-predeclared'))}{destination.fields(further.isOn('dest-predeclared'))}</Row>
       {further.field}
     </Form>
   )

@@ -1,6 +1,6 @@
 import { Plus } from 'lucide-preact'
 import { useState } from 'preact/hooks'
-import { type Schema, change, create } from '../data/api'
+import { type Schema, change, create, read, withEdits } from '../data/api'
 import { Button, Choice, Dialog, Form, Question, Row, Section, Table, Text } from '../ui'
 
 type Topic = Schema<'TopicPermissions'>
@@ -9,12 +9,20 @@ const ROUTE = '/topic-permissions/{vhost}/{user}'
 
 const nameOf = ({ user, exchange, vhost }: Topic) => `${user} for ${exchange} in ${vhost}`
 
+async function readAgain({ vhost, user, exchange }: Topic) {
+  const current = (await read('/users/{user}/topic-permissions', { path: { user } })).find((one) => one.vhost === vhost && one.exchange === exchange)
+  if (!current) {
+    throw new Error('Someone else has deleted this topic permission meanwhile, so nothing is saved.')
+  }
+  return current
+}
+
 /** Without `stored` it creates one. */
 function TopicEditor({ stored, vhosts, onClose }: { stored?: Topic; vhosts: string[]; onClose: () => void }) {
   const [topic, setTopic] = useState(stored ?? { user: '', vhost: vhosts[0], exchange: 'amq.topic', write: '.*', read: '.*' })
   const field = (key: keyof Topic) => ({ value: topic[key], onValue: (value: string) => setTopic({ ...topic, [key]: value }) })
   const save = async () => {
-    const { user, vhost, ...body } = topic
+    const { user, vhost, ...body } = stored ? withEdits(await readAgain(stored), stored, topic) : topic
     const parts = { path: { vhost, user }, body }
     await (stored ? change('put', ROUTE, parts) : create(ROUTE, parts))
     onClose()

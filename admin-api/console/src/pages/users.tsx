@@ -14,7 +14,7 @@ function UserDeletion({ user, isMe, onClose }: { user: string; isMe: boolean; on
   return (
     <Question title={`Delete user ${user}?`} submit="Delete" action={() => change('delete', '/users/{user}', { path: { user } })} onClose={onClose}>
       {isMe && <><strong>This is you. You cannot log in afterwards.</strong> </>}
-      Its connections are closed, and its permissions are removed. This cannot be undone.
+      Its connections are closed, and its permissions are removed.
     </Question>
   )
 }
