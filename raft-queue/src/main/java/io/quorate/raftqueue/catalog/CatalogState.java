@@ -132,7 +132,7 @@ final class CatalogState {
           "entry " + index + " comes after entry " + appliedIndex + " was applied");
     }
     appliedIndex = index;
-    Refused taken = Creations.check(verdict, this);
+    Refused taken = verdict.conflictIn(this);
     if (taken != null) {
       return taken;
     }

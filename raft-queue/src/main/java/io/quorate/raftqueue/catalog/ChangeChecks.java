@@ -60,7 +60,7 @@ final class ChangeChecks {
       // of a refusal.
       proposal.getVerdictBuilder().clearUserRevisions().clearNewName();
       CommandResult.Refused taken =
-          catalog.<CommandResult.@Nullable Refused>read(s -> Creations.check(verdict, s));
+          catalog.<CommandResult.@Nullable Refused>read(verdict::conflictIn);
       if (taken != null) {
         throw taken.toException();
       }

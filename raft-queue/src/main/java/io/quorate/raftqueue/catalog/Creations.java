@@ -3,27 +3,17 @@ package io.quorate.raftqueue.catalog;
 import io.quorate.log.v1.StoredName;
 import io.quorate.raftqueue.api.catalog.DefinitionName;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
-import io.quorate.raftqueue.api.failure.RefusedException.Reason;
-import io.quorate.raftqueue.catalog.CommandResult.Refused;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether the name of a new definition is free. Apply asks, so that of two concurrent
- * creations the second one fails, even if both have the same content.
+ * Looks up the name of a new definition. Apply asks, so that of two concurrent creations the second
+ * one fails, even if both have the same content. So this class may have no rule that a release
+ * could change: it says only whether the name exists.
  */
 final class Creations {
 
   private Creations() {}
 
-  /** Returns null unless the verdict has a new name that is taken. */
-  static @Nullable Refused check(Verdict verdict, CatalogState state) {
-    DefinitionName name = verdict.newName();
-    return name != null && isTaken(name, state)
-        ? new Refused(Reason.EXISTS, name.describe() + " exists already")
-        : null;
-  }
-
-  private static boolean isTaken(DefinitionName wanted, CatalogState state) {
+  static boolean isTaken(DefinitionName wanted, CatalogState state) {
     String in = wanted.vhost();
     String name = wanted.name();
     Vhost vhost = state.vhosts().get(in);

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.catalog;
 import io.quorate.log.v1.StoredVerdict;
 import io.quorate.log.v1.TrashVerdict;
 import io.quorate.raftqueue.api.catalog.DefinitionName;
+import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import java.util.Arrays;
@@ -72,5 +73,12 @@ record Verdict(
         .filter(reason -> reason.name().equals(name))
         .findFirst()
         .orElse(Reason.PRECONDITION_FAILED);
+  }
+
+  /** The refusal if this verdict demands a free name, and that name is taken by now; else null. */
+  @Nullable Refused conflictIn(CatalogState state) {
+    return newName != null && Creations.isTaken(newName, state)
+        ? new Refused(RefusedException.Reason.EXISTS, newName.describe() + " exists already")
+        : null;
   }
 }
