@@ -12,7 +12,6 @@ import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.stream.StreamAge;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.TableValues;
-import io.quorate.raftqueue.settings.Suggestions;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -106,8 +105,7 @@ public final class QueueArguments {
       known.add(PolicyDefinition.HISTORY_STREAM);
       known.addAll(PolicyDefinition.OF_FEDERATION);
     }
-    String plain = key.startsWith("x-") ? key.substring(2) : key;
-    return known.contains(plain) ? Optional.of(plain) : Suggestions.nearMiss(plain, known);
+    return known.stream().filter(plain -> key.equals("x-" + plain)).findFirst();
   }
 
   /** Whether a declaration must have the same value as the existing queue. */

@@ -3,7 +3,6 @@ package io.quorate.raftqueue.catalog;
 import io.quorate.log.v1.StoredVerdict;
 import io.quorate.log.v1.TrashVerdict;
 import io.quorate.raftqueue.api.catalog.DefinitionName;
-import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import java.util.Arrays;
@@ -78,7 +77,7 @@ record Verdict(
   /** The refusal if this verdict demands a free name, and that name is taken by now; else null. */
   @Nullable Refused conflictIn(CatalogState state) {
     return newName != null && Creations.isTaken(newName, state)
-        ? new Refused(RefusedException.Reason.EXISTS, newName.describe() + " exists already")
+        ? new Refused(Reason.EXISTS, newName.describe() + " exists already")
         : null;
   }
 }
