@@ -127,6 +127,10 @@ class HttpRightsTest {
           Map.entry("PUT /queues/{vhost}/{queue}", List.of("configure")),
           Map.entry("DELETE /queues/{vhost}/{queue}", List.of("configure")),
           Map.entry("DELETE /queues/{vhost}/{queue}/contents", List.of("read")),
+          Map.entry("GET /quorate/v1/queues/{vhost}/{queue}/purge-plan", List.of("read")),
+          Map.entry("GET /quorate/v1/queues/{vhost}/{queue}/deletion-plan", List.of("configure")),
+          Map.entry(
+              "GET /quorate/v1/exchanges/{vhost}/{exchange}/deletion-plan", List.of("configure")),
           Map.entry("POST /queues/{vhost}/{queue}/get", List.of("read")),
           Map.entry("GET /quorate/v1/queues/{vhost}/{queue}/messages", List.of("read")),
           Map.entry("POST /quorate/v1/queues/{vhost}/{queue}/cancel-delayed", List.of("read")),
@@ -594,16 +598,17 @@ class HttpRightsTest {
 
   /** A field has one type, or a list of them. */
   private static List<String> types(JsonObject field) {
-    JsonElement type = field.get("type");
+    JsonElement type = (field.has("$ref") ? shared("schemas", field) : field).get("type");
     return type instanceof JsonArray all
         ? all.asList().stream().map(JsonElement::getAsString).toList()
         : List.of(type.getAsString());
   }
 
   private static boolean isOf(String type, JsonElement value) {
+    if (!value.isJsonPrimitive()) {
+      return type.equals(value.isJsonObject() ? "object" : "array");
+    }
     return switch (type) {
-      case "object" -> value.isJsonObject();
-      case "array" -> value.isJsonArray();
       case "boolean" -> value.getAsJsonPrimitive().isBoolean();
       case "integer" -> value.getAsJsonPrimitive().isNumber() && value.toString().matches("-?\\d+");
       case "number" -> value.getAsJsonPrimitive().isNumber();
