@@ -28,9 +28,12 @@ public final class TagSettings {
   }
 
   private static Set<String> ofQueries(SettingValues settings) {
+    String queries = settings.get(LdapSettings.TAG_QUERIES);
+    if (queries.equals(SettingValues.DEFAULTS.get(LdapSettings.TAG_QUERIES))) {
+      return Set.of(); // a node without a directory loads no class of the LDAP library
+    }
     try {
-      return LdapQuery.parseTags(ErlangReader.read(settings.get(LdapSettings.TAG_QUERIES)))
-          .keySet();
+      return LdapQuery.parseTags(ErlangReader.read(queries)).keySet();
     } catch (IllegalArgumentException e) {
       return Set.of(); // LdapQueries refuses the setting, and says why
     }
