@@ -76,7 +76,7 @@ class GeneratorIT {
       List.of(
           // They read or copy.
           "get .*|List\\w+|Get(Status|Queue|Migration|TransformedMessage|TrashEntry)|PeekMessages",
-          "GetReport|FindMessages",
+          "Get(Report|Map)|FindMessages",
           // They change the settings of a node, which the workload leaves at their defaults.
           "SetSetting|ReloadSettings|\\w+ /settings/.*",
           "ExportDefinitions|Backup|Restore(Queue|Messages)|ReplayStream|SetOffset|post /transform",
