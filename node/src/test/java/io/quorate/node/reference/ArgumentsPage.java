@@ -85,6 +85,9 @@ final class ArgumentsPage {
       case MAX_LENGTH_BYTES ->
           "[Length limits](../queues.md#length-limits), [Retention](../streams.md#retention)";
       case MAX_DELIVERY_RATE -> "[Delivery rate](../queues.md#delivery-rate)";
+      case MAX_UNACKED -> "[Consumers](../queues.md#consumers)";
+      case TENANT_KEY, TENANT_MAX_UNACKED, TENANT_MAX_DELIVERY_RATE, TENANT_MAX_LENGTH ->
+          "[Fair turns between tenants](../tenants.md)";
       case LAST_VALUE -> "[Keep only the last value](../queues.md#keep-only-the-last-value)";
       case DELIVERY_LIMIT, RETRY_MIN, RETRY_MAX, RETRY_MULTIPLIER, RETRY_JITTER, RETRY_TYPE ->
           "[Retries](../dead-letters.md#retries)";

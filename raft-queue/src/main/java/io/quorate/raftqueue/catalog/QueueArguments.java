@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.catalog.QueueArgument.Use;
 import io.quorate.raftqueue.api.catalog.QueueArgument.Values;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueType;
+import io.quorate.raftqueue.api.catalog.TenantSettings;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.stream.StreamAge;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
@@ -226,7 +227,22 @@ public final class QueueArguments {
             command, QueueArgument.LAST_VALUE, "a queue with message groups keeps all messages");
       }
     }
-    return checkType(command, type);
+    Refused withTenants = checkTenants(command);
+    return withTenants != null ? withTenants : checkType(command, type);
+  }
+
+  /** A cap without the key is accepted, because a policy can add the key. */
+  private static @Nullable Refused checkTenants(DeclareQueue command) {
+    for (QueueArgument rival : List.of(QueueArgument.MESSAGE_GROUPS, QueueArgument.LAST_VALUE)) {
+      for (QueueArgument row : QueueArgument.values()) {
+        if (row.isOfTenants()
+            && command.arguments().containsKey(row.label())
+            && Boolean.TRUE.equals(command.arguments().get(rival.label()))) {
+          return invalid(command, row, "a queue with " + rival.label() + " has no tenants");
+        }
+      }
+    }
+    return null;
   }
 
   private static @Nullable Refused checkType(DeclareQueue command, QueueType type) {
@@ -279,6 +295,9 @@ public final class QueueArguments {
     }
     if (valid.equals(Values.RATE)) {
       return QueueArgument.millionthsPerSecond(value) > 0;
+    }
+    if (valid.equals(Values.TENANT_KEY)) {
+      return TenantSettings.isKey(value);
     }
     if (valid.type() == Double.class) {
       return valid.fraction(value) != null;

@@ -10,6 +10,7 @@ import io.quorate.link.v1.Request;
 import io.quorate.link.v1.Room;
 import io.quorate.link.v1.StatsReply;
 import io.quorate.link.v1.StatsRequest;
+import io.quorate.link.v1.TenantStats;
 import io.quorate.link.v1.Traffic;
 import io.quorate.link.v1.TrashQuery;
 import io.quorate.link.v1.TrashReply;
@@ -23,6 +24,7 @@ import io.quorate.raftqueue.api.stats.Lateness;
 import io.quorate.raftqueue.api.stats.QueueAges;
 import io.quorate.raftqueue.api.stats.QueueDetails;
 import io.quorate.raftqueue.api.stats.QueueStats;
+import io.quorate.raftqueue.api.stats.QueueTenants;
 import io.quorate.raftqueue.api.stats.QueueWaits;
 import java.util.HashMap;
 import java.util.List;
@@ -58,6 +60,30 @@ public final class QueueRequests {
             new QueueRef(0, shard),
             Request.newBuilder().setStats(StatsRequest.newBuilder().addAllQueueIds(queues)))
         .thenApply(reply -> queues(reply.getStats()));
+  }
+
+  /** As {@link io.quorate.raftqueue.api.Broker#tenants}. */
+  public CompletableFuture<QueueTenants> tenants(QueueRef queue, int max) {
+    return sender
+        .apply(queue, Request.newBuilder().setStats(StatsRequest.newBuilder().setTenants(max)))
+        .thenApply(
+            reply ->
+                new QueueTenants(
+                    reply.getStats().getTenantCount(),
+                    reply.getStats().getTenantsList().stream()
+                        .map(QueueRequests::tenantOf)
+                        .toList()));
+  }
+
+  private static QueueTenants.Tenant tenantOf(TenantStats one) {
+    return new QueueTenants.Tenant(
+        one.hasName() ? one.getName() : null,
+        one.getIsWithoutKey(),
+        one.getReady(),
+        one.getUnacked(),
+        one.getOldestMs(),
+        one.hasHeldBy() ? one.getHeldBy() : null,
+        one.getIsFull());
   }
 
   /** As {@link io.quorate.raftqueue.api.Broker#consumerStats}. */

@@ -582,7 +582,9 @@ final class Simulation implements AutoCloseable {
         rules.deliveryIntervalNanos(),
         rules.deduplicationHeader(),
         rules.cacheSize(),
-        rules.cacheTtl());
+        rules.cacheTtl(),
+        rules.maxUnacked(),
+        rules.tenants());
   }
 
   static QueueSettings rule(

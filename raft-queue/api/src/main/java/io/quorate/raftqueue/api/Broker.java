@@ -31,6 +31,7 @@ import io.quorate.raftqueue.api.records.MessageRecords;
 import io.quorate.raftqueue.api.stats.LocalConsumers;
 import io.quorate.raftqueue.api.stats.MessageCounts;
 import io.quorate.raftqueue.api.stats.QueueStats;
+import io.quorate.raftqueue.api.stats.QueueTenants;
 import io.quorate.raftqueue.api.stats.RemovalForecast;
 import io.quorate.raftqueue.api.trash.Trash;
 import java.util.List;
@@ -266,6 +267,15 @@ public interface Broker {
 
   /** The consumers with unacknowledged messages of a queue, and its single active consumer. */
   CompletableFuture<List<QueueStats.OfConsumer>> consumerStats(QueueRef queue);
+
+  /**
+   * The largest tenants of a queue.
+   *
+   * @param max from 1 to {@link QueueTenants#MAX_LISTED}
+   */
+  default CompletableFuture<QueueTenants> tenants(QueueRef queue, int max) {
+    return CompletableFuture.completedFuture(QueueTenants.NONE);
+  }
 
   /** The consumers and gets of this node, by the id of their queue. It asks no leader. */
   Map<Long, LocalConsumers> localConsumers();

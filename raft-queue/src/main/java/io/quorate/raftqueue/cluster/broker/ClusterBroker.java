@@ -44,6 +44,7 @@ import io.quorate.raftqueue.api.records.MessageRecords;
 import io.quorate.raftqueue.api.stats.LocalConsumers;
 import io.quorate.raftqueue.api.stats.MessageCounts;
 import io.quorate.raftqueue.api.stats.QueueStats;
+import io.quorate.raftqueue.api.stats.QueueTenants;
 import io.quorate.raftqueue.api.stats.RemovalForecast;
 import io.quorate.raftqueue.api.trash.Trash;
 import io.quorate.raftqueue.catalog.ErasureLabels;
@@ -422,6 +423,11 @@ public final class ClusterBroker implements Broker {
   @Override
   public CompletableFuture<List<QueueStats.OfConsumer>> consumerStats(QueueRef queue) {
     return request(queue, client -> client.requests().consumerStats(queue));
+  }
+
+  @Override
+  public CompletableFuture<QueueTenants> tenants(QueueRef queue, int max) {
+    return request(queue, client -> client.requests().tenants(queue, max));
   }
 
   @Override

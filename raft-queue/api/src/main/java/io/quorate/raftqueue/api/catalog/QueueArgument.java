@@ -38,6 +38,11 @@ public enum QueueArgument {
       Merge.ARGUMENT_IF_CLASSIC),
   DELIVERY_LIMIT("delivery-limit", Values.INTEGER, Use.LIMIT, Merge.LOWEST),
   MAX_DELIVERY_RATE("max-delivery-rate", Values.RATE, Use.LIMIT, Merge.LOWEST_RATE),
+  MAX_UNACKED("max-unacked", atLeast(1), Use.LIMIT, Merge.LOWEST_ABOVE_0),
+  TENANT_KEY("tenant-key", Values.TENANT_KEY, Use.SETTING),
+  TENANT_MAX_UNACKED("tenant-max-unacked", atLeast(1), Use.LIMIT, Merge.LOWEST_ABOVE_0),
+  TENANT_MAX_DELIVERY_RATE("tenant-max-delivery-rate", Values.RATE, Use.LIMIT, Merge.LOWEST_RATE),
+  TENANT_MAX_LENGTH("tenant-max-length", atLeast(1), Use.LIMIT, Merge.LOWEST_ABOVE_0),
   RETRY_MIN("delayed-retry-min", millis(1), Use.LIMIT, Merge.LOWEST),
   RETRY_MAX("delayed-retry-max", millis(1), Use.LIMIT, Merge.LOWEST),
   RETRY_MULTIPLIER(
@@ -134,6 +139,8 @@ public enum QueueArgument {
             Long.MAX_VALUE,
             List.of(),
             "a number above 0 of messages a second, or a text such as '10/s', '10/m' or '10/h'");
+    public static final Values TENANT_KEY =
+        new Values(String.class, 0, 0, List.of(), "'header:NAME' or 'routing-key'");
     static final Values BOOLEAN = new Values(Boolean.class, 0, 0, List.of(), "a boolean");
     static final Values INTEGER =
         new Values(Number.class, Long.MIN_VALUE, Long.MAX_VALUE, List.of(), "an integer");
@@ -276,7 +283,15 @@ public enum QueueArgument {
 
   /** Whether release 0.4.0 stores it without a meaning, and does not compare it. */
   public boolean isOfLevel5() {
-    return this == RETRY_MULTIPLIER || this == RETRY_JITTER;
+    return this == RETRY_MULTIPLIER || this == RETRY_JITTER || this == MAX_UNACKED || isOfTenants();
+  }
+
+  /** Whether it is a part of {@link TenantSettings}. */
+  public boolean isOfTenants() {
+    return switch (this) {
+      case TENANT_KEY, TENANT_MAX_UNACKED, TENANT_MAX_DELIVERY_RATE, TENANT_MAX_LENGTH -> true;
+      default -> false;
+    };
   }
 
   /** Whether it is a part of {@link QueueSettings}. */
@@ -373,6 +388,7 @@ public enum QueueArgument {
     if (merge == Merge.LOWEST_RATE) {
       return false;
     }
+
     if (value instanceof Double || value instanceof Float) {
       return this != DELIVERY_LIMIT || !(((Number) value).doubleValue() >= 0); // also NaN
     }

@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  * @param deliveryIntervalNanos the time between two deliveries; 0 without a limit of their rate
  * @param deduplicationHeader the header by which the queue knows duplicates; null: it does not
  * @param cacheSize keys in the window of deduplication; 0 if it is not set, as {@code cacheTtl}
+ * @param maxUnacked the most unacknowledged messages, over all consumers
+ * @param tenants null unless the queue's tenants take turns
  */
 public record QueueSettings(
     long messageTtl,
@@ -63,7 +65,9 @@ public record QueueSettings(
     long deliveryIntervalNanos,
     @Nullable String deduplicationHeader,
     long cacheSize,
-    long cacheTtl) {
+    long cacheTtl,
+    long maxUnacked,
+    @Nullable TenantSettings tenants) {
 
   public static final long UNLIMITED = Long.MAX_VALUE;
 
@@ -107,6 +111,7 @@ public record QueueSettings(
     boolean single = Boolean.TRUE.equals(value.apply(QueueArgument.SINGLE_ACTIVE_CONSUMER));
     // No priority may let a later message of a group overtake.
     boolean groups = Boolean.TRUE.equals(value.apply(QueueArgument.MESSAGE_GROUPS));
+    boolean lastValue = Boolean.TRUE.equals(value.apply(QueueArgument.LAST_VALUE));
     String overflow = text.apply(QueueArgument.OVERFLOW);
     int maxPriority =
         type.maxPriority == 0 && value.apply(QueueArgument.MAX_PRIORITY) instanceof Number own
@@ -137,17 +142,24 @@ public record QueueSettings(
         groups ? 0 : type.defaultPriority,
         groups,
         text.apply(QueueArgument.TRANSFORMATION),
-        Boolean.TRUE.equals(value.apply(QueueArgument.LAST_VALUE)),
+        lastValue,
         limit.applyAsLong(QueueArgument.MAX_AGE),
         policy.get(PolicyDefinition.HISTORY_STREAM) instanceof String name ? name : null,
-        MILLION_SECONDS_NANOS / limit.applyAsLong(QueueArgument.MAX_DELIVERY_RATE),
+        intervalNanos(limit.applyAsLong(QueueArgument.MAX_DELIVERY_RATE)),
         Boolean.TRUE.equals(value.apply(QueueArgument.DEDUPLICATION))
             ? Objects.requireNonNullElse(
                 text.apply(QueueArgument.DEDUPLICATION_HEADER), KeyHeaders.DEDUPLICATION)
             : null,
         // A queue from level 1 can have any value.
         KeyHeaders.number(value.apply(QueueArgument.CACHE_SIZE), KeyHeaders.MAX_KEYS),
-        KeyHeaders.number(value.apply(QueueArgument.CACHE_TTL), QueueArgument.MAX_MILLIS));
+        KeyHeaders.number(value.apply(QueueArgument.CACHE_TTL), QueueArgument.MAX_MILLIS),
+        limit.applyAsLong(QueueArgument.MAX_UNACKED),
+        groups || lastValue ? null : TenantSettings.of(value));
+  }
+
+  /** The time between two deliveries at a rate; 0 for {@link #UNLIMITED}. */
+  static long intervalNanos(long millionthsPerSecond) {
+    return MILLION_SECONDS_NANOS / millionthsPerSecond;
   }
 
   /** These settings with other values for all that removes waiting messages or the queue. */
@@ -178,7 +190,9 @@ public record QueueSettings(
         deliveryIntervalNanos,
         deduplicationHeader,
         cacheSize,
-        cacheTtl);
+        cacheTtl,
+        maxUnacked,
+        tenants);
   }
 
   /** Whether a message can be beyond this delivery limit, and within that of other settings. */
@@ -222,6 +236,7 @@ public record QueueSettings(
         || cacheSize != 0
         || cacheTtl != 0
         || lastValue
+        || (tenants != null && tenants.maxLength() != UNLIMITED)
         || refusesWhenFull();
   }
 

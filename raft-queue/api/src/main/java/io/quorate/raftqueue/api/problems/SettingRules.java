@@ -12,6 +12,7 @@ import io.quorate.raftqueue.api.catalog.QueueType;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.RetryPauses;
 import io.quorate.raftqueue.api.catalog.SettingSources;
+import io.quorate.raftqueue.api.catalog.TenantSettings;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.settings.Suggestions;
 import java.util.ArrayDeque;
@@ -110,7 +111,11 @@ final class SettingRules {
       case DELIVERY_LIMIT ->
           alone.deliveryLimit() == QueueSettings.UNLIMITED && !FieldValues.isInteger(value);
       case RETRY_MULTIPLIER, RETRY_JITTER -> row.validValues().fraction(value) == null;
-      case MAX_DELIVERY_RATE -> alone.deliveryIntervalNanos() == 0;
+      case MAX_DELIVERY_RATE, TENANT_MAX_DELIVERY_RATE ->
+          QueueArgument.millionthsPerSecond(value) == 0;
+      case MAX_UNACKED, TENANT_MAX_UNACKED, TENANT_MAX_LENGTH ->
+          !FieldValues.isInteger(value) || number < 1;
+      case TENANT_KEY -> !TenantSettings.isKey(value);
       default -> false;
     };
   }
@@ -144,6 +149,14 @@ final class SettingRules {
       case DEAD_LETTER_ROUTING_KEY, DEAD_LETTER_STRATEGY ->
           unless(settings.deadLetterExchange() != null, "the queue has no dead-letter-exchange");
       case MESSAGE_GROUPS -> whyNoGroups();
+      case TENANT_KEY, TENANT_MAX_DELIVERY_RATE, TENANT_MAX_LENGTH -> whyNoTenants();
+      case TENANT_MAX_UNACKED -> {
+        String reason = whyNoTenants();
+        TenantSettings tenants = settings.tenants();
+        yield reason != null || tenants == null
+            ? reason
+            : unless(tenants.maxUnacked() <= settings.maxUnacked(), "max-unacked is lower");
+      }
       case DEDUPLICATION_HEADER -> whyNoDeduplication();
       case CACHE_SIZE, CACHE_TTL ->
           // The queue's window also holds the keys that come through a deduplicating exchange.
@@ -195,6 +208,19 @@ final class SettingRules {
           unless(pauses.minMs() < pauses.maxMs(), "every pause is as long as delayed-retry-max");
       default -> null;
     };
+  }
+
+  private @Nullable String whyNoTenants() {
+    if (settings.messageGroups()) {
+      return "the queue has message groups, which take turns in place of tenants";
+    } else if (settings.lastValue()) {
+      return "a queue that keeps only last values has no tenants";
+    } else if (settings.tenants() == null) {
+      return "the queue has no valid tenant-key";
+    }
+    return unless(
+        catalog.membership().level() >= Release.LEVEL_5,
+        "tenants take turns only after 'quorate cluster upgrade'");
   }
 
   /** With a single active consumer, groups still keep their order around a retry. */
