@@ -238,3 +238,32 @@ test('dead letters are paged, retried, moved and deleted, and names stay text', 
   await open(`queues/%2F/${inPath(parked)}/messages`)
   await expect(bodies(page)).toHaveText([String.raw`<i>pay\u202e001`, 'x'])
 })
+
+test('a header chooses the messages that are listed, and those that are deleted', async ({ page, open, connect }) => {
+  const channel = await connect()
+  await channel.assertQueue('mixed')
+  for (let i = 0; i < 120; i++) {
+    channel.sendToQueue('mixed', Buffer.from(`job ${i}`), { headers: { customer: i % 2 ? 'a&b' : 'other' } })
+  }
+  await channel.waitForConfirms()
+  await open('queues/%2F/mixed/messages')
+  await page.getByLabel('Choose messages').selectOption('header')
+  await page.getByLabel('Name of the header').fill('customer')
+  await page.getByLabel('Value of the header').fill('a&b')
+  await expect(bodies(page).first()).toHaveText('job 1')
+  await select(page, 2)
+  await button(page, 'Select all with this header').click()
+  const plan = page.waitForRequest(/messages\/delete/)
+  await button(page, 'Delete the selected messages …').click()
+  // a node of release 0.4.0 would obey "all"
+  expect((await plan).postDataJSON()).toEqual({ header: 'customer', header_value: 'a&b', plan: true })
+  await button(page, 'Delete 60 messages').click()
+  await button(page, 'Close').click()
+  await expect(text(page, 'No message matches.')).toBeVisible()
+  expect((await channel.checkQueue('mixed')).messageCount).toBe(60)
+
+  await amend(page, /messages\?.*header_value=other/, ({ selected, ...older }) => older)
+  await page.getByLabel('Value of the header').fill('other')
+  await expect(page.getByRole('alert')).toContainText('cannot search')
+  await expect(bodies(page)).toHaveCount(0)
+})

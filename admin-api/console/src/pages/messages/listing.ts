@@ -1,5 +1,6 @@
 import { useMemo, useState } from 'preact/hooks'
 import { type Item, type Read, read, useLoad } from '../../data/api'
+import type { Selector } from './selector'
 
 export type Message = Item<'Messages', 'messages'>
 
@@ -23,6 +24,7 @@ const MAX_LIVE = 500
 export interface View {
   /** The text to search for; empty for all messages. */
   search: string
+  selector?: Selector
   isBackwards: boolean
   /** Where a stream is read from: an offset, an age or a time. */
   from: string
@@ -50,16 +52,16 @@ export async function readWhole(path: QueuePath, { position, payload_bytes }: Me
 }
 
 /** One page. A search reads on until it has a page of matches, none is left, or `goesOn` says no. */
-async function readPage(read: Read, path: QueuePath, { search, isBackwards, from, position }: View, goesOn: (soFar: Listing) => boolean) {
+async function readPage(read: Read, path: QueuePath, { search, selector, isBackwards, from, position }: View, goesOn: (soFar: Listing) => boolean) {
   let listing: Listing = { messages: [], seen: 0, next: position, at: Date.now() }
   do {
     const start = listing.next === undefined ? { from } : { position: listing.next }
-    const part = await read(MESSAGES, { path, query: { ...start, search, backwards: isBackwards, count: search ? SEARCH_PAGE : PAGE } })
-    if (search && part.searched === undefined) {
+    const part = await read(MESSAGES, { path, query: { ...start, ...selector, search, backwards: isBackwards, count: search ? SEARCH_PAGE : PAGE } })
+    if ((search && part.searched === undefined) || (selector && !part.selected)) {
       throw new Error('The node that has replied cannot search, because it runs an earlier release.')
     }
     listing = { ...listing, messages: [...listing.messages, ...part.messages], seen: listing.seen + (part.searched ?? part.messages.length), next: part.next }
-  } while (search && listing.next !== undefined && listing.messages.length < PAGE && goesOn(listing))
+  } while ((search || selector) && listing.next !== undefined && listing.messages.length < PAGE && goesOn(listing))
   return listing
 }
 

@@ -4,6 +4,7 @@ import { count, plural } from '../../format'
 import { Button, Dialog, Form, Notice, Problem, Text } from '../../ui'
 import { offerUndo } from '../undo'
 import { MESSAGES, type QueuePath } from './listing'
+import { Condition, type Selector } from './selector'
 
 export const ACTIONS = {
   retry: { verb: 'Retry', done: 'retried', effect: 'Each dead letter goes back to the queue that has dropped it.' },
@@ -50,12 +51,13 @@ const Details = ({ result }: { result: Result }) =>
 /**
  * Says what a repair would do, and then what it has done.
  *
- * @param positions missing for all messages of the queue
+ * @param positions missing for all messages of the queue, or all of the `selector`
  */
-export function Repair({ path, action, positions, onClose }: { path: QueuePath; action: Action; positions?: number[]; onClose: (isTried: boolean) => void }) {
+export function Repair({ path, action, positions, selector, onClose }: { path: QueuePath; action: Action; positions?: number[]; selector?: Selector; onClose: (isTried: boolean) => void }) {
   const { verb, done, effect } = ACTIONS[action]
   const { queue } = path
-  const messages = positions ? { positions } : { all: true }
+  // a node of release 0.4.0 ignores a selector, and would obey "all" beside it
+  const messages = positions ? { positions } : (selector ?? { all: true })
   const [to, setTo] = useState('')
   const [result, setResult] = useState<Result>()
   const [isStopped, setStopped] = useState(false)
@@ -83,7 +85,7 @@ export function Repair({ path, action, positions, onClose }: { path: QueuePath; 
   const shown = result ?? plan
   return (
     <Dialog title={`${verb} messages`} onClose={close}>
-      <p class="quiet">Of the queue <bdi>{queue}</bdi>. {!isComplete && effect}</p>
+      <p class="quiet">Of the queue <bdi>{queue}</bdi>{selector && <>, only those <Condition selector={selector} /></>}. {!isComplete && effect}</p>
       {action === 'delete' && plan && !result && (plan.undo?.obstacle ? <Notice severity="critical">This cannot be undone, because {plan.undo.obstacle}.</Notice> : <p>They go to the trash.</p>)}
       <Problem error={error} />
       <p role="status">{isStopped && 'Stopped. '}{result ? `${plural(result.messages, 'message')} ${done}${isComplete ? '.' : ' so far.'}` : !plan ? !error && 'Counting messages …' : plan.messages === 0 && `No message can be ${done}.`}</p>

@@ -3,8 +3,9 @@ import { count } from '../../format'
 import { Button } from '../../ui'
 import type { QueuePath } from './listing'
 import { ACTIONS, type Action, Repair } from './repair'
+import type { Selector } from './selector'
 
-/** Positions, or all messages of a queue. */
+/** Positions, or all messages of a queue that its selector chooses. */
 export type Chosen = Set<number> | 'all'
 
 /** A node takes no more in one call. */
@@ -15,7 +16,7 @@ export const MAX_CHOSEN = 1000
  *
  * @param total the messages in the queue
  */
-export function Selection({ path, chosen, total, onChosen }: { path: QueuePath; chosen: Chosen; total: number; onChosen: (chosen: Chosen) => void }) {
+export function Selection({ path, selector, chosen, total, onChosen }: { path: QueuePath; selector?: Selector; chosen: Chosen; total: number; onChosen: (chosen: Chosen) => void }) {
   const [action, setAction] = useState<Action>()
   const close = (isTried: boolean) => {
     setAction(undefined)
@@ -23,15 +24,16 @@ export function Selection({ path, chosen, total, onChosen }: { path: QueuePath; 
       onChosen(new Set())
     }
   }
+  const kind = selector?.header ? 'header' : selector?.source ? 'source' : 'routing key'
   return chosen !== 'all' && chosen.size === 0 ? null : (
     <>
       <div class="bar selected" role="group" aria-label="Selected messages">
-        <strong>{chosen === 'all' ? 'The whole queue is' : count(chosen.size)} selected</strong>
+        <strong>{chosen !== 'all' ? count(chosen.size) : selector ? `All messages with this ${kind} are` : 'The whole queue is'} selected</strong>
         {(Object.keys(ACTIONS) as Action[]).map((one) => <Button key={one} onClick={() => setAction(one)}>{ACTIONS[one].verb}<span class="hidden"> the selected messages</span> …</Button>)}
-        {chosen !== 'all' && total > chosen.size && <Button onClick={() => onChosen('all')}>Select the whole queue</Button>}
+        {chosen !== 'all' && total > chosen.size && <Button onClick={() => onChosen('all')}>{selector ? `Select all with this ${kind}` : 'Select the whole queue'}</Button>}
         <Button onClick={() => onChosen(new Set())}>Select none</Button>
       </div>
-      {action && <Repair path={path} action={action} positions={chosen === 'all' ? undefined : [...chosen]} onClose={close} />}
+      {action && <Repair path={path} action={action} positions={chosen === 'all' ? undefined : [...chosen]} selector={chosen === 'all' ? selector : undefined} onClose={close} />}
     </>
   )
 }

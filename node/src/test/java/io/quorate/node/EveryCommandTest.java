@@ -364,7 +364,7 @@ class EveryCommandTest {
       // With --shard, 'queue quarantine' takes the number of a queue.
       case "QUEUE" ->
           command.name().equals("quarantine") && prefix.isEmpty() ? "1" : prefix + "orders";
-      case "FROM", "--queue", "--to" -> prefix + "orders";
+      case "FROM", "--queue", "--to", "--source" -> prefix + "orders";
       case "TO" -> prefix + "orders.parked";
       case "KEY" -> prefix + "orders";
       case "STREAM" -> prefix + "events";

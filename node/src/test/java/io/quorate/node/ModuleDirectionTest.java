@@ -311,6 +311,8 @@ class ModuleDirectionTest {
                       "ClusterTrash",
                       // This says that a trim is final while not all replicas would keep it.
                       "Undo",
+                      // This refuses a request that a node of 0.4.0 would take for all messages.
+                      "QueueRepairs",
                       // This chooses a retry rule by itself only if the catalog would accept it.
                       "DefinitionsReader",
                       // These raise the level, or hold a node back until it has risen.

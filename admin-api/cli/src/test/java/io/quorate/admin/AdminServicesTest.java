@@ -20,8 +20,12 @@ import io.quorate.admin.v1.ListExchangesRequest;
 import io.quorate.admin.v1.ListQueuesRequest;
 import io.quorate.admin.v1.ListQueuesResponse;
 import io.quorate.admin.v1.ListShardsRequest;
+import io.quorate.admin.v1.MessageSelector;
+import io.quorate.admin.v1.MessageServiceGrpc;
 import io.quorate.admin.v1.Queue;
 import io.quorate.admin.v1.QueueServiceGrpc;
+import io.quorate.admin.v1.RepairAction;
+import io.quorate.admin.v1.RepairMessagesRequest;
 import io.quorate.admin.v1.Replica;
 import io.quorate.admin.v1.Role;
 import io.quorate.admin.v1.Shard;
@@ -144,6 +148,21 @@ class AdminServicesTest {
     assertThat(answer.getQueue().getLeader()).isEqualTo(3);
     assertThat(answer.getQueue().hasStats()).isTrue();
     assertThat(answer.getReplicasList()).isEmpty();
+  }
+
+  @Test
+  void refusesAllBesideASelectorWhileAnOlderNodeWouldObeyIt() {
+    RepairMessagesRequest request =
+        RepairMessagesRequest.newBuilder()
+            .setQueue("orders")
+            .setAction(RepairAction.REPAIR_ACTION_DELETE)
+            .setAll(true)
+            .setSelector(MessageSelector.newBuilder().setSource("mail"))
+            .build();
+    assertStatus(
+        () -> MessageServiceGrpc.newBlockingStub(channel).repairMessages(request),
+        Status.Code.INVALID_ARGUMENT,
+        "expected a selector without 'all'");
   }
 
   @Test

@@ -14,6 +14,7 @@ import io.quorate.admin.v1.GetMessagesResponse;
 import io.quorate.admin.v1.GetTransformedMessageRequest;
 import io.quorate.admin.v1.GetTransformedMessageResponse;
 import io.quorate.admin.v1.Message;
+import io.quorate.admin.v1.MessageSelector;
 import io.quorate.admin.v1.MessageServiceGrpc;
 import io.quorate.admin.v1.MessageState;
 import io.quorate.admin.v1.PeekMessagesRequest;
@@ -30,6 +31,7 @@ import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.message.Messages;
 import io.quorate.raftqueue.api.message.PeekOptions;
 import io.quorate.raftqueue.api.message.Repair;
+import io.quorate.raftqueue.api.message.Selector;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -80,13 +82,15 @@ final class MessageServiceImpl implements Methods.Service {
             max == 0 ? PAGE_SIZE : max,
             bodyBytes);
     String vhost = Replies.vhost(request.getVhost());
+    Selector selector = selector(request.getSelector());
     return services.stream(call.asClient(vhost), vhost, request.getQueue())
-        .peek(request.getFrom(), options)
+        .peek(request.getFrom(), options, selector)
         .thenApply(
             page ->
                 PeekMessagesResponse.newBuilder()
                     .addAllMessages(page.messages().stream().map(this::toPeeked).toList())
                     .setNextPosition(page.next())
+                    .setSelected(selector.hasCondition())
                     .build());
   }
 
@@ -165,17 +169,27 @@ final class MessageServiceImpl implements Methods.Service {
     QueueRepairs repairs =
         new QueueRepairs(services, call.asClient(vhost), vhost, request.getQueue());
     Repair.Action action = action(request.getAction());
+    Selector selector = selector(request.getSelector());
     Repair repair =
         new Repair(
             action,
             request.getTo(),
             request.getPositionsList(),
-            request.getAll(),
+            repairs.isForAll(request.getAll(), selector),
+            selector,
             request.getFromPosition(),
             request.getLastPosition(),
             request.getPlan(),
             repairs.deletion(action, request.getDeletionMs(), request.getForever()));
     return repairs.repair(repair, isAwaited(call), call.statsMs());
+  }
+
+  private static Selector selector(MessageSelector given) {
+    return new Selector(
+        given.hasHeader() ? given.getHeader() : null,
+        given.hasHeaderValue() ? given.getHeaderValue() : null,
+        given.hasRoutingKey() ? given.getRoutingKey() : null,
+        given.hasSource() ? given.getSource() : null);
   }
 
   private static Repair.Action action(RepairAction action) {

@@ -15,6 +15,7 @@ import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.api.message.Messages;
 import io.quorate.raftqueue.api.message.PeekOptions;
+import io.quorate.raftqueue.api.message.Selector;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -61,9 +62,15 @@ record MessageResource(Services services) implements Routes.Resource {
       Map<String, Object> properties) {}
 
   /**
-   * @param searched the messages that a search has read, of which {@code messages} match
+   * @param searched the messages that a search or a selector has read, of which {@code messages}
+   *     match
+   * @param selected true if the request has a selector, which a node of release 0.4.0 would ignore
    */
-  record MessagesView(List<Peeked> messages, @Nullable Long next, @Nullable Integer searched) {}
+  record MessagesView(
+      List<Peeked> messages,
+      @Nullable Long next,
+      @Nullable Integer searched,
+      @Nullable Boolean selected) {}
 
   /**
    * @param offset null unless it is in a stream; {@code appendedAt} too, which is in milliseconds
@@ -109,6 +116,7 @@ record MessageResource(Services services) implements Routes.Resource {
             "reads messages and leaves them in the queue")
         .query("position integer", "backwards boolean", "count integer", "body_bytes integer")
         .query("from string", "search string")
+        .query(Selectors.declared("string"))
         .oneLater(MessagesView.class, this::peek);
     routes
         .post(
@@ -148,6 +156,7 @@ record MessageResource(Services services) implements Routes.Resource {
   private CompletableFuture<MessagesView> peek(Call call) {
     boolean isBackwards = call.flag("backwards");
     String text = call.query("search");
+    Selector selector = Selectors.inQuery(call);
     int bodyBytes = (int) Math.min(Integer.MAX_VALUE, call.wholeNumber("body_bytes", BODY_BYTES));
     PeekOptions options =
         new PeekOptions(
@@ -156,7 +165,7 @@ record MessageResource(Services services) implements Routes.Resource {
             (int) Math.max(1, Math.min(MAX_PAGE, call.wholeNumber("count", 100))),
             text.isEmpty() ? bodyBytes : Integer.MAX_VALUE);
     return services.stream(call.user(), call.vhost(), call.path("queue"))
-        .peek(call.query("from"), options)
+        .peek(call.query("from"), options, selector)
         .thenApplyAsync(
             page -> {
               TextSearch search = new TextSearch(text);
@@ -166,7 +175,8 @@ record MessageResource(Services services) implements Routes.Resource {
                       .map(one -> describe(one, bodyBytes))
                       .toList(),
                   page.next() == 0 ? null : page.next(),
-                  text.isEmpty() ? null : page.messages().size());
+                  text.isEmpty() && !selector.hasCondition() ? null : page.searched(),
+                  selector.hasCondition() ? true : null);
             },
             services.executor());
   }

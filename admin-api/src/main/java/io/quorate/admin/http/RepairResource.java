@@ -6,6 +6,7 @@ import io.quorate.admin.service.QueueRepairs;
 import io.quorate.admin.service.QueueRepairs.RepairView;
 import io.quorate.admin.service.Services;
 import io.quorate.raftqueue.api.message.Repair;
+import io.quorate.raftqueue.api.message.Selector;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -42,6 +43,7 @@ record RepairResource(Services services) implements Routes.Resource {
             summary)
         .body(fields)
         .body("positions array?", "all boolean?", "plan boolean?")
+        .body(Selectors.declared("string?"))
         .body("from_position integer?", "last_position integer?")
         .oneLater(RepairView.class, call -> repair(call, action));
   }
@@ -49,12 +51,14 @@ record RepairResource(Services services) implements Routes.Resource {
   private CompletableFuture<RepairView> repair(Call call, Repair.Action action) {
     JsonItem body = call.body();
     QueueRepairs repairs = repairs(call);
+    Selector selector = Selectors.inBody(body);
     Repair repair =
         new Repair(
             action,
             body.text("to", ""),
             positions(body),
-            body.flag("all", false),
+            repairs.isForAll(body.flag("all", false), selector),
+            selector,
             body.longInteger("from_position", 0),
             body.longInteger("last_position", 0),
             body.flag("plan", false),

@@ -7,11 +7,13 @@ import io.quorate.raftqueue.api.access.ExclusiveAccess;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.message.Commit;
 import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.api.message.Repair;
+import io.quorate.raftqueue.api.message.Selector;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -63,6 +65,23 @@ public record QueueRepairs(Services services, UserDefinition user, String vhost,
                     Reason.UNAVAILABLE, "the queue did not confirm the change; try again");
               }
             });
+  }
+
+  /**
+   * Whether a call goes through the whole queue. A node of release 0.4.0 ignores a selector, and
+   * refuses the call only if it lacks "all". So the two go together only once no such node can be
+   * in the cluster.
+   */
+  public boolean isForAll(boolean hasAll, Selector selector) {
+    if (hasAll
+        && selector.hasCondition()
+        && services.catalog().membership().level() < Release.LEVEL_5) {
+      throw new RefusedException(
+          Reason.COMMAND_INVALID,
+          "invalid choice of messages: expected a selector without 'all' until the upgrade is"
+              + " finished, because a node of release 0.4.0 would take all messages");
+    }
+    return hasAll || selector.hasCondition();
   }
 
   /**

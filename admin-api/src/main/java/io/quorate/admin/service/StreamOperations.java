@@ -17,6 +17,7 @@ import io.quorate.raftqueue.api.message.Messages;
 import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.api.message.PeekOptions;
 import io.quorate.raftqueue.api.message.PeekResult;
+import io.quorate.raftqueue.api.message.Selector;
 import io.quorate.raftqueue.api.message.Streams;
 import io.quorate.raftqueue.api.stream.StreamFilter;
 import io.quorate.raftqueue.api.stream.StreamRead;
@@ -177,9 +178,9 @@ public record StreamOperations(Services services, UserDefinition user, String vh
    * @param from takes the place of the position for a stream; empty without one. A number is left
    *     to the position if the name is that of a queue
    */
-  public CompletableFuture<PeekResult> peek(String from, PeekOptions options) {
+  public CompletableFuture<PeekResult> peek(String from, PeekOptions options, Selector selector) {
     if (from.isEmpty()) {
-      return services.messages().peek(user, vhost, name, options);
+      return services.messages().peek(user, vhost, name, options, selector);
     }
     StreamStart start = parse(from);
     return operations()
@@ -190,15 +191,7 @@ public record StreamOperations(Services services, UserDefinition user, String vh
                     ? completedFuture(start.value())
                     : range(requireStream(queue), start, StreamStart.NEXT, false)
                         .thenApply(range -> range.from() + 1))
-        .thenCompose(
-            position ->
-                peek(
-                    "",
-                    new PeekOptions(
-                        position,
-                        options.backwards(),
-                        options.maxMessages(),
-                        options.maxBodyBytes())));
+        .thenCompose(position -> peek("", options.withPosition(position), selector));
   }
 
   /** Sends the first messages of a range to a queue; a plan counts all of them. */

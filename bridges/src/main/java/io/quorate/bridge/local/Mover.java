@@ -22,6 +22,7 @@ import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.api.message.Repair;
+import io.quorate.raftqueue.api.message.Selector;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -152,6 +153,7 @@ public final class Mover implements Work {
             target,
             List.of(),
             true,
+            Selector.ANY,
             0,
             Math.max(0, choice.lastPosition()),
             false,

@@ -39,6 +39,7 @@ import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.api.message.PeekOptions;
 import io.quorate.raftqueue.api.message.PeekResult;
 import io.quorate.raftqueue.api.message.Repair;
+import io.quorate.raftqueue.api.message.Selector;
 import io.quorate.raftqueue.api.stats.Client;
 import io.quorate.raftqueue.api.stats.MessageEvent;
 import io.quorate.raftqueue.api.stats.QueueStats;
@@ -336,18 +337,25 @@ public final class AdminMessages implements Messages {
 
   @Override
   public CompletableFuture<PeekResult> peek(
-      UserDefinition user, String vhost, String queue, PeekOptions options) {
+      UserDefinition user, String vhost, String queue, PeekOptions options, Selector selector) {
     return refusing(
         () ->
             find(user, vhost, queue)
                 .thenCompose(
                     found ->
-                        found.isStream()
-                            ? streamPages.peek(found, options)
+                        selector.hasCondition()
+                            ? new MessageSearch(
+                                    page -> peek(found, page),
+                                    new Selection(selector, found),
+                                    options)
+                                .run()
                             : peek(found, options)));
   }
 
   private CompletableFuture<PeekResult> peek(QueueDefinition queue, PeekOptions options) {
+    if (queue.isStream()) {
+      return streamPages.peek(queue, options);
+    }
     return broker
         .peek(queue.ref(), options)
         .thenApply(

@@ -57,6 +57,7 @@ public final class QueueRepair {
   private final Copier copier;
   private final QueueDefinition source;
   private final Repair repair;
+  private final Selection selection;
 
   private final Executor executor;
   private final NavigableSet<Long> chosen;
@@ -96,6 +97,7 @@ public final class QueueRepair {
     this.copier = copier;
     this.source = source;
     this.repair = repair;
+    this.selection = new Selection(repair.selector(), source);
     this.executor = executor;
     this.chosen = new TreeSet<>(repair.positions());
     chosen.removeIf(at -> at < repair.from() || (repair.to() != 0 && at > repair.to()));
@@ -151,6 +153,7 @@ public final class QueueRepair {
     chosen.tailSet(last, false).forEach(position -> skip(gone(position)));
     if (repair.isPlan()
         && repair.isForAll()
+        && !repair.selector().hasCondition()
         && repair.from() <= 1
         && last == stats.received()
         && stats.deadLetters() == 0) {
@@ -216,7 +219,7 @@ public final class QueueRepair {
     boolean add(PeekResult page) {
       for (PeekedMessage peeked : page.messages()) {
         long position = peeked.getDelivery().getPosition();
-        if (position <= last && following(position) == position) {
+        if (position <= last && following(position) == position && selection.has(peeked)) {
           bytes += MessageSize.inFlight(peeked.getDelivery().getMessage());
           if ((bytes > MAX_BYTES && !deliveryCounts.isEmpty())
               || done + deliveryCounts.size() >= limit

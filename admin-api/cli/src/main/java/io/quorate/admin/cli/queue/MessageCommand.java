@@ -304,7 +304,10 @@ public final class MessageCommand extends CommandGroup {
   @Command(
       name = "retry",
       description = "Move dead letters back to the queues that have dropped them.",
-      footer = "  quorate message retry orders.dead --all")
+      footer = {
+        "  quorate message retry orders.dead --all",
+        "  quorate message retry failed --source orders --header customer=acme"
+      })
   void retry(
       @Parameters(paramLabel = "QUEUE", description = "The queue that has them.") String queue,
       @Mixin MessageRepair messages) {

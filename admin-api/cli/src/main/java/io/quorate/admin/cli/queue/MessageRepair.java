@@ -27,6 +27,9 @@ import picocli.CommandLine.Option;
 final class MessageRepair {
   private static final int MAX_NAMED = 1_000;
 
+  /** How a node of release 0.4.0 ends its reply to a request that has only a selector. */
+  private static final String REFUSAL_WITHOUT_SELECTORS = "expected either positions or all";
+
   @Option(
       names = "--position",
       paramLabel = "N",
@@ -39,12 +42,13 @@ final class MessageRepair {
       description = "All ready and delayed messages, and waiting dead letters.")
   private boolean isForAll;
 
-  @Option(names = "--from", paramLabel = "N", description = "With --all: from this position on.")
+  @Option(names = "--from", paramLabel = "N", description = "Only from this position on.")
   private long from;
 
-  @Option(names = "--last", paramLabel = "N", description = "With --all: up to this position.")
+  @Option(names = "--last", paramLabel = "N", description = "Only up to this position.")
   private long last;
 
+  @Mixin private SelectorOptions selector = new SelectorOptions();
   @Mixin private VhostOption vhost = new VhostOption();
   @Mixin private Deletion options = new Deletion();
 
@@ -57,10 +61,11 @@ final class MessageRepair {
   }
 
   void run(CommandGroup command, RepairAction action, String queue, String target) {
-    if (positions.isEmpty() != isForAll) {
-      throw command.invalid("expected either --position or --all");
-    } else if (!isForAll && (from != 0 || last != 0)) {
-      throw command.invalid("--from and --last: expected --all too");
+    if (positions.isEmpty() != (isForAll || selector.isGiven())) {
+      throw command.invalid(
+          "expected either --position or --all, or a choice by --header, --routing-key or --source");
+    } else if (!positions.isEmpty() && (from != 0 || last != 0)) {
+      throw command.invalid("--from and --last: expected --all too, and no --position");
     }
     RepairMessagesRequest.Builder request =
         RepairMessagesRequest.newBuilder()
@@ -68,10 +73,14 @@ final class MessageRepair {
             .setQueue(queue)
             .setAction(action)
             .setTo(target)
-            .setAll(isForAll)
             .setForever(forever.isSet)
             .addAllPositions(positions)
             .setLastPosition(last);
+    if (selector.isGiven()) { // a node of release 0.4.0 would see only "all", and obey it
+      request.setSelector(selector.toSelector(command));
+    } else {
+      request.setAll(isForAll);
+    }
     RootCommand root = command.root;
     try (AdminClient client = root.connect()) {
       RepairMessagesResponse result =
@@ -81,7 +90,9 @@ final class MessageRepair {
       if (!options.plan && result.getMessages() > 0) {
         root.confirm(options, effect(request, result, false) + forever.warning(result.getUndo()));
         // Messages that come while the user thinks are not among those agreed to.
-        request.setPlan(false).setLastPosition(isForAll ? result.getLastPosition() : last);
+        request
+            .setPlan(false)
+            .setLastPosition(positions.isEmpty() ? result.getLastPosition() : last);
         result =
             whole(
                 request,
@@ -102,6 +113,9 @@ final class MessageRepair {
       try {
         part = call.apply(request.build());
       } catch (AdminException e) {
+        if (request.hasSelector() && e.text().endsWith(REFUSAL_WITHOUT_SELECTORS)) {
+          throw SelectorOptions.unknownToNode();
+        }
         throw all.getMessages() == 0 || request.getPlan() ? e : e.withHint(progress(all));
       }
       all.setMessages(all.getMessages() + part.getMessages())
@@ -157,7 +171,7 @@ final class MessageRepair {
           }
         });
     long skipped = result.getSkippedTotal();
-    if (!isForAll && skipped > 0) {
+    if (!positions.isEmpty() && skipped > 0) {
       throw AdminException.failed("skipped %d of the chosen messages".formatted(skipped));
     } else if (hasLeftDeadLetters(request, result)) {
       throw AdminException.failed("skipped " + count(skipped, "message"));
@@ -178,7 +192,7 @@ final class MessageRepair {
                 .anyMatch(one -> one.getReason().equals("no_target")));
   }
 
-  private static String effect(
+  private String effect(
       RepairMessagesRequest.Builder request, RepairMessagesResponse result, boolean isDone) {
     String verb =
         switch (request.getAction()) {
@@ -191,10 +205,11 @@ final class MessageRepair {
             .entrySet().stream()
                 .map(target -> target.getValue() + " to " + target.getKey())
                 .collect(Collectors.joining(", "));
-    return "%s %s of queue %s%s"
+    return "%s %s%s of queue %s%s"
         .formatted(
             verb,
             count(result.getMessages(), "message"),
+            selector.describe(),
             request.getQueue(),
             !request.getTo().isEmpty()
                 ? " to queue " + request.getTo()

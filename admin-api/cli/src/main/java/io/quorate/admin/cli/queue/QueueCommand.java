@@ -284,6 +284,7 @@ public final class QueueCommand extends CommandGroup {
       footer = {
         "  quorate queue peek orders",
         "  quorate queue peek orders --from end --limit 1",
+        "  quorate queue peek orders --header customer=acme",
         "  quorate queue peek events --from 10m",
         "  quorate queue peek orders --output json | jq -r '.messages[].message.body'"
       })
@@ -304,7 +305,8 @@ public final class QueueCommand extends CommandGroup {
               paramLabel = "N",
               defaultValue = "10",
               description = "Maximum messages (default: ${DEFAULT-VALUE}).")
-          int limit) {
+          int limit,
+      @Mixin SelectorOptions selector) {
     requireLimit(limit);
     boolean isEnd = from.equals("end");
     if (!isEnd && !from.matches("front|first|last|next|\\d.*")) {
@@ -317,6 +319,9 @@ public final class QueueCommand extends CommandGroup {
             .setQueue(name)
             .setBackwards(isEnd)
             .setFrom(isEnd || from.equals("front") ? "" : from);
+    if (selector.isGiven()) {
+      request.setSelector(selector.toSelector(this));
+    }
     if (!root.isJson()) {
       request.setMaxBodyBytes(MessageText.MAX_BODY_BYTES);
     }
@@ -327,6 +332,9 @@ public final class QueueCommand extends CommandGroup {
         PeekMessagesRequest page =
             request.setMaxMessages(Math.min(PAGE, limit - messages.size())).build();
         PeekMessagesResponse reply = client.call(MessageServiceGrpc.getPeekMessagesMethod(), page);
+        if (selector.isGiven() && !reply.getSelected()) {
+          throw SelectorOptions.unknownToNode();
+        }
         messages.addAll(reply.getMessagesList());
         next = reply.getNextPosition();
         request.setPosition(next).clearFrom();
@@ -336,12 +344,18 @@ public final class QueueCommand extends CommandGroup {
       Collections.reverse(messages);
     }
     PeekMessagesResponse all =
-        PeekMessagesResponse.newBuilder().addAllMessages(messages).setNextPosition(next).build();
+        PeekMessagesResponse.newBuilder()
+            .addAllMessages(messages)
+            .setNextPosition(next)
+            .setSelected(selector.isGiven())
+            .build();
     root.print(all, out -> MessageText.printPeeked(messages, out));
     if (next > 0 && !isEnd) {
       boolean isStream = !messages.isEmpty() && messages.get(0).hasOffset();
       root.printNote(
-          "there are more messages; continue with --from " + (isStream ? next - 1 : next));
+          (selector.isGiven() ? "more messages may match" : "there are more messages")
+              + "; continue with --from "
+              + (isStream ? next - 1 : next));
     }
   }
 

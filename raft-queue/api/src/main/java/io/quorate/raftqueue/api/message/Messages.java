@@ -88,9 +88,14 @@ public interface Messages {
   CompletableFuture<Boolean> cancelDelayed(
       UserDefinition user, String vhost, String queue, String key);
 
-  /** As {@code Broker.peek}. Also reads streams: a position is then the offset plus one. */
+  /**
+   * As {@code Broker.peek}. Also reads streams: a position is then the offset plus one.
+   *
+   * @param selector with a condition, the search ends after about a second. So a page can be empty
+   *     and still not be the last
+   */
   CompletableFuture<PeekResult> peek(
-      UserDefinition user, String vhost, String queue, PeekOptions options);
+      UserDefinition user, String vhost, String queue, PeekOptions options, Selector selector);
 
   /**
    * @param next the offset at which the rest of the range begins

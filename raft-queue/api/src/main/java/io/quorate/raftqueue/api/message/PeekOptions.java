@@ -25,6 +25,10 @@ public record PeekOptions(
     this(position, backwards, maxMessages, maxBodyBytes, List.of());
   }
 
+  public PeekOptions withPosition(long other) {
+    return new PeekOptions(other, backwards, maxMessages, maxBodyBytes, onlyPositions);
+  }
+
   public PeekOptions withMaxMessages(int other) {
     return new PeekOptions(position, backwards, other, maxBodyBytes, onlyPositions);
   }

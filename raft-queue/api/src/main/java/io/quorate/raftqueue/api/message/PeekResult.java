@@ -8,8 +8,14 @@ import java.util.List;
  *
  * @param messages in the order in which they were read
  * @param next the position at which the next page begins; 0 after the last one
+ * @param searched how many messages were read, of which a {@link Selector} has chosen these
  */
-public record PeekResult(List<PeekedMessage> messages, long next) {
+public record PeekResult(List<PeekedMessage> messages, long next, int searched) {
+
+  public PeekResult(List<PeekedMessage> messages, long next) {
+    this(messages, next, messages.size());
+  }
+
   /** The bytes of all bodies and properties. */
   public long payload() {
     return messages.stream()

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param target the queue of a move; else empty
  * @param positions empty if it is for all messages
+ * @param selector narrows down all messages
  * @param from messages before this position are left alone
  * @param to likewise those after this one; 0: after the newest one
  * @param isPlan whether it is only checked, and the messages are counted
@@ -24,6 +25,7 @@ public record Repair(
     String target,
     List<Long> positions,
     boolean isForAll,
+    Selector selector,
     long from,
     long to,
     boolean isPlan,
@@ -45,8 +47,11 @@ public record Repair(
 
   public Repair {
     require(
+        positions.isEmpty() || !selector.hasCondition(),
+        "invalid choice of messages: expected either positions or a selector, got both");
+    require(
         positions.isEmpty() == isForAll,
-        "invalid choice of messages: expected either positions or all");
+        "invalid choice of messages: expected either positions or all, or a selector");
     require(
         positions.size() <= MAX_POSITIONS,
         "too many positions: expected at most %d, got %d"
