@@ -156,6 +156,9 @@ streams:
   the-stream-protocol: super stream partitions
   named-consumers: consumer group
   offsets-trimming-and-replay: reset stream offset consumer lag
+tenants:
+  "": fair queue fairness noisy neighbor neighbour multi-tenant customer starvation round robin
+  keys-and-caps: concurrency throttle per tenant per customer
 transactions:
   "": tx commit rollback atomic
 trash:

@@ -55,6 +55,7 @@ nav:
       - docs/priorities.md
       - docs/policies.md
       - docs/message-groups.md
+      - docs/tenants.md
       - docs/transformations.md
       - docs/streams.md
       - docs/delivery-guarantees.md

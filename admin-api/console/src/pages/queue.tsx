@@ -10,6 +10,7 @@ import { Badge, Button, Chart, Figure, FigureRow, Loading, Notice, PageHeader, P
 import { Bindings } from './bindings'
 import { QueueRemoval } from './removals'
 import { QueueSettings, appliedValue } from './queue-settings'
+import { Tenants } from './tenants'
 import { TimeInQueue } from './time-in-queue'
 import { link, mapLink, query } from '../route'
 import { NamedConsumers, StreamFigures, lag } from './stream'
@@ -140,6 +141,7 @@ export function Queue({ vhost, name, view, me }: { vhost: string; name: string; 
       {view === 'clients' && <QueueFlows vhost={vhost} name={name} />}
       {!view && value && (
         <>
+          {appliedValue(value, 'tenant-key') !== undefined && <Tenants vhost={vhost} queue={name} />}
           <Consumers queue={value} />
           {isStream && <NamedConsumers vhost={vhost} name={name} />}
           <Section title="Messages" actions={range.buttons}>

@@ -1,4 +1,4 @@
-import { setParameter, useRoute } from '../../route'
+import { link, query, setParameter, useRoute } from '../../route'
 
 /** Chooses messages by what they carry, for the list and for a repair of all that it lists. */
 export interface Selector {
@@ -26,6 +26,10 @@ export function useSelector(): Selector | undefined {
       return undefined
   }
 }
+
+/** The messages of a queue that have a header or a routing key. */
+export const messagesLink = (vhost: string, queue: string, { header, header_value, routing_key }: Selector) =>
+  link('queues', vhost, queue, 'messages') + query({ by: header ? 'header' : 'routing_key', name: header, value: header_value ?? routing_key })
 
 /** Such as "with the header customer = acme". */
 export const Condition = ({ selector: { header, header_value, routing_key, source } }: { selector: Selector }) =>

@@ -120,7 +120,7 @@ class EveryCommandTest {
       }
     }
     OptionSpec watch = command.findOption("--watch");
-    if (command.name().matches("list|show|status|peek|offsets|top|map")) {
+    if (command.name().matches("list|show|status|peek|offsets|tenants|top|map")) {
       assertThat(runAccepted(command, Scene.PLAIN, List.of(watch)).code()).isEqualTo(OK);
     }
   }

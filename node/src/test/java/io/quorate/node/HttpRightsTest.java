@@ -133,6 +133,7 @@ class HttpRightsTest {
               "GET /quorate/v1/exchanges/{vhost}/{exchange}/deletion-plan", List.of("configure")),
           Map.entry("POST /queues/{vhost}/{queue}/get", List.of("read")),
           Map.entry("GET /quorate/v1/queues/{vhost}/{queue}/messages", List.of("read")),
+          Map.entry("GET /quorate/v1/queues/{vhost}/{queue}/tenants", List.of("read")),
           Map.entry("POST /quorate/v1/queues/{vhost}/{queue}/cancel-delayed", List.of("read")),
           Map.entry("PUT /queues/{vhost}/{queue}/pause", List.of("configure")),
           Map.entry("PUT /queues/{vhost}/{queue}/resume", List.of("configure")),

@@ -243,7 +243,7 @@ class PartialAnswersTest {
     FindMessages message_id=first, GetQueue name=orders, GetQueue with_flows=true
     GetStatus usage=true, GetTrashEntry id=ENTRY, ListAudit limit=1000, ListFlows exchange=shop
     trash name=purged, user name=guest
-    ListJobs node=3, ListOffsets stream=log, PeekMessages queue=orders
+    ListJobs node=3, ListOffsets stream=log, PeekMessages queue=orders, ListTenants queue=orders
     """
         .replace("PORT", Integer.toString(nodes.node(1).amqpPort()))
         .replace("ENTRY", entry)

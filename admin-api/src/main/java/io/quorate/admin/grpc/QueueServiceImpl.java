@@ -11,6 +11,7 @@ import io.quorate.admin.service.QueueStatsCollector;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.SuperStreamChanges;
+import io.quorate.admin.service.TenantList;
 import io.quorate.admin.service.flows.Flows;
 import io.quorate.admin.service.trash.RemovalPlans;
 import io.quorate.admin.service.trash.Undo;
@@ -22,6 +23,8 @@ import io.quorate.admin.v1.GetQueueRequest;
 import io.quorate.admin.v1.GetQueueResponse;
 import io.quorate.admin.v1.ListQueuesRequest;
 import io.quorate.admin.v1.ListQueuesResponse;
+import io.quorate.admin.v1.ListTenantsRequest;
+import io.quorate.admin.v1.ListTenantsResponse;
 import io.quorate.admin.v1.MoveQueueRequest;
 import io.quorate.admin.v1.MoveQueueResponse;
 import io.quorate.admin.v1.PauseQueueRequest;
@@ -75,6 +78,7 @@ final class QueueServiceImpl implements Methods.Service {
     return new Methods(QueueServiceGrpc.getServiceDescriptor(), replies)
         .add(QueueServiceGrpc.getListQueuesMethod(), this::listQueues)
         .add(QueueServiceGrpc.getGetQueueMethod(), this::getQueue)
+        .add(QueueServiceGrpc.getListTenantsMethod(), this::listTenants)
         .add(QueueServiceGrpc.getDeclareQueueMethod(), this::declareQueue)
         .add(QueueServiceGrpc.getPurgeQueueMethod(), this::purgeQueue)
         .addEmpty(QueueServiceGrpc.getPauseQueueMethod(), this::pauseQueue)
@@ -181,6 +185,13 @@ final class QueueServiceImpl implements Methods.Service {
 
   private static PurgeQueueResponse purged(long messages, UndoOffer undo) {
     return PurgeQueueResponse.newBuilder().setMessages(messages).setUndo(undo).build();
+  }
+
+  private CompletableFuture<ListTenantsResponse> listTenants(
+      ListTenantsRequest request, Call call) {
+    String vhost = Replies.vhost(request.getVhost());
+    return new TenantList(services, call.asClient(vhost), vhost, request.getQueue())
+        .largest(request.getLimit());
   }
 
   private CompletableFuture<?> pauseQueue(PauseQueueRequest request, Call call) {

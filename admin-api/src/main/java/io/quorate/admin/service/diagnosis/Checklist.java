@@ -37,6 +37,7 @@ final class Checklist {
    *
    * @param scraped whether something reads the metrics, for each node that has answered
    * @param anonymousScrapers by node, the address that reads them without a login; empty if none
+   * @param greedy see {@link GreedyConsumers}
    */
   record Facts(
       GetStatusResponse status,
@@ -46,6 +47,7 @@ final class Checklist {
       List<ChannelView> unconfirmed,
       List<ConsumerView> autoAcking,
       List<ConsumerView> withUnusedTimeout,
+      List<ConsumerView> greedy,
       boolean hasBackup) {}
 
   private static final List<String> NOT_CHECKED =
@@ -73,6 +75,7 @@ final class Checklist {
     checkSettings();
     checkAccess();
     checkClients();
+    checkFairTurns();
     checkLimits();
     checkUnusedSettings();
     checkRoutine();
@@ -203,6 +206,24 @@ final class Checklist {
         Severity.INFO,
         "these queues are not durable, so they end with their node",
         "Declare them as durable, and they are replicated.");
+  }
+
+  private void checkFairTurns() {
+    addFor(
+        facts.greedy().stream()
+            .map(
+                one ->
+                    "user '%s' at %s on '%s' in '%s'"
+                        .formatted(
+                            one.channelDetails().user(),
+                            one.channelDetails().peerHost(),
+                            one.queue().name(),
+                            one.queue().vhost())),
+        "no_prefetch",
+        Severity.WARNING,
+        "these consumers have no prefetch, so they take a whole backlog before other tenants get"
+            + " their turn",
+        "Give them a small prefetch and manual acks. 'quorate consumer list' shows them.");
   }
 
   private void checkLimits() {

@@ -63,6 +63,8 @@ public record Doctor(Services services, UserDefinition user, Gathering gathering
         services.clients().consumers(user, consumer -> !consumer.ackRequired(), gathering);
     CompletableFuture<List<ConsumerView>> withUnusedTimeout =
         services.clients().consumers(user, this::hasUnusedTimeout, gathering);
+    CompletableFuture<List<ConsumerView>> greedy =
+        new GreedyConsumers(services, user, gathering).find();
     CompletableFuture<Boolean> hasBackup = hasRecentBackup();
     return CompletableFuture.allOf(
             status,
@@ -72,6 +74,7 @@ public record Doctor(Services services, UserDefinition user, Gathering gathering
             unconfirmed,
             autoAcking,
             withUnusedTimeout,
+            greedy,
             hasBackup)
         .thenApplyAsync(
             done ->
@@ -85,6 +88,7 @@ public record Doctor(Services services, UserDefinition user, Gathering gathering
                             unconfirmed.join(),
                             autoAcking.join(),
                             withUnusedTimeout.join(),
+                            greedy.join(),
                             hasBackup.join()))
                     .examine(),
             services.executor());

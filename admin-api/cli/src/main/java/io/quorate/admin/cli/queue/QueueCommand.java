@@ -31,6 +31,8 @@ import io.quorate.admin.v1.ListQueueProblemsRequest;
 import io.quorate.admin.v1.ListQueueProblemsResponse;
 import io.quorate.admin.v1.ListQueuesRequest;
 import io.quorate.admin.v1.ListQueuesResponse;
+import io.quorate.admin.v1.ListTenantsRequest;
+import io.quorate.admin.v1.ListTenantsResponse;
 import io.quorate.admin.v1.MessageServiceGrpc;
 import io.quorate.admin.v1.MoveMessagesRequest;
 import io.quorate.admin.v1.PauseQueueRequest;
@@ -60,6 +62,7 @@ public final class QueueCommand extends CommandGroup {
 
   private static final int PAGE = 1000;
   private static final int MAX_LIMIT = 1_000_000;
+  private static final int MAX_TENANTS = 100;
 
   /** Unless an option says otherwise. */
   static final int MAX_LISTED = 10_000;
@@ -107,7 +110,7 @@ public final class QueueCommand extends CommandGroup {
               defaultValue = "" + MAX_LISTED,
               description = "Maximum queues in the list (default: ${DEFAULT-VALUE}).")
           int limit) {
-    requireLimit(limit);
+    requireLimit(limit, MAX_LIMIT);
     Queues queues = read(root, vhost.name, match, filter, limit);
     root.print(out -> QueueText.table(queues.list(), out).print(out), () -> json(queues));
     if (!root.isJson()) { // JSON has the reason in each queue
@@ -198,6 +201,36 @@ public final class QueueCommand extends CommandGroup {
         GetQueueRequest.newBuilder().setVhost(vhost.name).setName(name).setWithFlows(true).build();
     GetQueueResponse reply = root.call(QueueServiceGrpc.getGetQueueMethod(), request);
     root.print(reply, out -> QueueText.print(reply, out));
+  }
+
+  @Command(
+      name = "tenants",
+      description = {
+        "List the tenants of a queue that have the most messages.",
+        "",
+        "OLDEST: the age of its oldest ready or unacknowledged message. HELD BY: the caps that hold"
+            + " its messages back, or refuse its next one."
+      },
+      footer = "  quorate queue tenants orders --watch")
+  void tenants(
+      @Parameters(paramLabel = "QUEUE", description = "Name of the queue.") String name,
+      @Mixin VhostOption vhost,
+      @Option(
+              names = "--limit",
+              paramLabel = "N",
+              defaultValue = "20",
+              description = "Maximum tenants, up to 100 (default: ${DEFAULT-VALUE}).")
+          int limit) {
+    requireLimit(limit, MAX_TENANTS);
+    ListTenantsResponse reply =
+        root.call(
+            QueueServiceGrpc.getListTenantsMethod(),
+            ListTenantsRequest.newBuilder()
+                .setVhost(vhost.name)
+                .setQueue(name)
+                .setLimit(limit)
+                .build());
+    root.print(reply, out -> TenantText.print(reply, out));
   }
 
   @Command(
@@ -307,7 +340,7 @@ public final class QueueCommand extends CommandGroup {
               description = "Maximum messages (default: ${DEFAULT-VALUE}).")
           int limit,
       @Mixin SelectorOptions selector) {
-    requireLimit(limit);
+    requireLimit(limit, MAX_LIMIT);
     boolean isEnd = from.equals("end");
     if (!isEnd && !from.matches("front|first|last|next|\\d.*")) {
       throw invalid(
@@ -528,9 +561,9 @@ public final class QueueCommand extends CommandGroup {
         : messages + " and " + count(queue.getConsumers(), "consumer");
   }
 
-  private void requireLimit(int limit) {
-    if (limit < 1 || limit > MAX_LIMIT) {
-      throw invalid("invalid --limit: expected 1 to " + MAX_LIMIT + ", got " + limit);
+  private void requireLimit(int limit, int max) {
+    if (limit < 1 || limit > max) {
+      throw invalid("invalid --limit: expected 1 to " + max + ", got " + limit);
     }
   }
 

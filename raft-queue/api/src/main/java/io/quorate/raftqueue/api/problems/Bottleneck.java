@@ -1,8 +1,11 @@
 package io.quorate.raftqueue.api.problems;
 
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.TenantSettings;
+import io.quorate.raftqueue.api.stats.MessageEvent;
 import io.quorate.raftqueue.api.stats.QueueDetails;
 import io.quorate.raftqueue.api.stats.QueueStats;
+import org.jspecify.annotations.Nullable;
 
 /** What keeps the ready messages of a queue from leaving it faster. */
 enum Bottleneck {
@@ -10,6 +13,8 @@ enum Bottleneck {
   CONSUMERS,
   DELIVERY_RATE,
   RETRY_PAUSES,
+  UNACKED_CAP,
+  TENANT_CAPS,
   /** The consumers neither have a message of the queue nor take one. */
   NO_CREDIT,
   SINGLE_ACTIVE_CONSUMER,
@@ -25,12 +30,16 @@ enum Bottleneck {
     }
     QueueDetails details = stats.details();
     boolean isAnyFree = details != null && details.freeCredit() > 0;
-    if (settings.deliveryIntervalNanos() > 0 && isRateUsedUp(stats, settings, isAnyFree)) {
+    Bottleneck cap = reachedCap(stats, settings, isAnyFree);
+    if (settings.deliveryIntervalNanos() > 0
+        && isRateUsedUp(stats, settings, isAnyFree && cap == null)) {
       return DELIVERY_RATE;
-    } else if (stats.consumers() == 0) {
+    } else if (stats.consumers() == 0 && cap == null) {
       return CONSUMERS;
     } else if (stats.waits().retried() > stats.acked().perSecond()) {
       return RETRY_PAUSES;
+    } else if (cap != null) {
+      return cap;
     } else if (!isAnyFree
         && !settings.singleActiveConsumer()
         && stats.waits().drainedConsumers() > 0) {
@@ -43,6 +52,36 @@ enum Bottleneck {
     return settings.messageGroups() && isAnyFree ? MESSAGE_GROUPS : CONSUMERS;
   }
 
+  /** The caps of tenants show in a reader that gets nothing although messages are ready. */
+  private static @Nullable Bottleneck reachedCap(
+      QueueStats stats, QueueSettings settings, boolean isAnyFree) {
+    if (stats.unacked() >= settings.maxUnacked()) {
+      return UNACKED_CAP;
+    }
+    QueueDetails details = stats.details();
+    boolean isPolledInVain =
+        details != null && details.count(MessageEvent.GET_EMPTY).perSecond() > 0;
+    boolean mayWaitForActive = settings.singleActiveConsumer() && stats.unacked() > 0;
+    TenantSettings tenants = settings.tenants();
+    if (tenants == null || mayWaitForActive || !(isAnyFree || isPolledInVain)) {
+      return null;
+    }
+    return tenants.deliveryIntervalNanos() > 0 || stats.unacked() >= tenants.maxUnacked()
+        ? TENANT_CAPS
+        : null;
+  }
+
+  /** Whether a setting is meant to keep the backlog, whose messages then grow old. */
+  boolean isIntended() {
+    return this == DELIVERY_RATE || this == UNACKED_CAP || this == TENANT_CAPS;
+  }
+
+  /** How long the ready messages need at the present pace; infinite if none leaves. */
+  double secondsToDrain(QueueStats stats, QueueSettings settings) {
+    return stats.ready()
+        / (this == DELIVERY_RATE ? rateOf(settings) : stats.delivered().perSecond());
+  }
+
   /** A slow rate shows in no sample, but in a free consumer that nothing else keeps waiting. */
   private static boolean isRateUsedUp(QueueStats stats, QueueSettings settings, boolean isAnyFree) {
     boolean mayWaitForOthers =
@@ -52,7 +91,7 @@ enum Bottleneck {
   }
 
   /** The messages a second of a queue that has a delivery rate. */
-  static double rateOf(QueueSettings settings) {
+  private static double rateOf(QueueSettings settings) {
     return 1e9 / settings.deliveryIntervalNanos();
   }
 
@@ -70,6 +109,12 @@ enum Bottleneck {
       case RETRY_PAUSES ->
           "Most deliveries end in a retry with a pause (%s): find out why the consumers fail."
               .formatted(Numbers.perSecond(stats.waits().retried()));
+      case UNACKED_CAP ->
+          "Its cap of %s on unacknowledged messages holds the others back, so more consumers do not help: raise max-unacked, or publish less."
+              .formatted(Numbers.count(settings.maxUnacked()));
+      case TENANT_CAPS ->
+          "The caps of its tenants hold the messages back while a consumer is free, so more"
+              + " consumers do not help: 'quorate queue tenants' shows the tenants and their caps.";
       case DRAINED_NODE ->
           "Drained nodes have %d of its %d consumers, which get no messages: run 'quorate node resume', or connect them to another node."
               .formatted(stats.waits().drainedConsumers(), stats.consumers());

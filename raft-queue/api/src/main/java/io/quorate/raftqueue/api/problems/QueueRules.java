@@ -146,9 +146,8 @@ record QueueRules(
   private void addBacklog(List<QueueProblem> problems) {
     Bottleneck bottleneck = Bottleneck.of(stats, settings);
     boolean isExplained = !problems.isEmpty();
-    // A delivery rate is meant to keep a backlog, whose messages then grow old.
-    boolean isPaced = bottleneck == Bottleneck.DELIVERY_RATE;
-    boolean isTooLong = !isPaced || stats.ready() / Bottleneck.rateOf(settings) * 1000 > OLD_MS;
+    boolean isPaced = bottleneck.isIntended();
+    boolean isTooLong = !isPaced || bottleneck.secondsToDrain(stats, settings) * 1000 > OLD_MS;
     if (!isExplained && isGrowing() && isTooLong) {
       isExplained = true;
       problems.add(

@@ -289,6 +289,38 @@ class QueueRulesTest {
   }
 
   @Test
+  void aCapOnUnacknowledgedMessagesIsMeantToKeepABacklog() {
+    Queue capped = growing("x-max-unacked", 1).with(q -> q.oldestMs = 2 * HOUR);
+    assertThat(capped.with(q -> q.freeCredit = 9).text()).isEmpty();
+    assertThat(capped.with(q -> q.ready = 36_001).kinds()).containsExactly(Kind.HELD_BACK);
+    assertThat(capped.text()).contains("Its cap of 1 on unacknowledged", "raise max-unacked");
+
+    capped.arguments = Map.of("x-max-unacked", 1, "x-max-delivery-rate", 1_000);
+    assertThat(capped.text()).as("the rate is not reached").contains("raise max-unacked");
+    assertThat(capped.with(q -> q.idleMs = HOUR).kinds()).containsExactly(Kind.CONSUMER_STUCK);
+    assertThat(growing("x-max-unacked", 2).kinds())
+        .as("the consumers do not reach the cap")
+        .containsExactly(Kind.GROWING);
+  }
+
+  @Test
+  void theCapsOfTenantsExplainABacklogOnlyWhileAReaderWaits() {
+    for (String cap : List.of("x-tenant-max-unacked", "x-tenant-max-delivery-rate")) {
+      Queue queue = inUse(2_000, 1, 50, 10).with(q -> q.oldestMs = 2 * HOUR);
+      queue.arguments = Map.of("x-tenant-key", "routing-key", cap, 1);
+      assertThat(queue.kinds()).containsExactly(Kind.GROWING, Kind.OLD_MESSAGES);
+
+      assertThat(queue.with(q -> q.freeCredit = 9).text()).isEmpty();
+      assertThat(queue.with(q -> q.ready = 36_001).kinds()).containsExactly(Kind.HELD_BACK);
+      assertThat(queue.text()).contains("The caps of its tenants", "quorate queue tenants");
+
+      queue.events = Map.of(MessageEvent.GET_EMPTY.label(), new Traffic(9, 1));
+      assertThat(queue.with(q -> q.freeCredit = 0).with(q -> q.consumers = 0).kinds())
+          .containsExactly(Kind.HELD_BACK);
+    }
+  }
+
+  @Test
   void aBacklogNamesWhatKeepsFreeConsumersWaiting() {
     assertThat(growing("x-single-active-consumer", true).text())
         .contains("Only the single active consumer gets messages");

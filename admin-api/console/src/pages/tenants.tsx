@@ -1,0 +1,40 @@
+import { type Schema, useRead } from '../data/api'
+import { count, duration, plural } from '../format'
+import { Badge, Problem, Section, Table } from '../ui'
+import { messagesLink } from './messages/selector'
+
+type Tenant = Schema<'Tenant'>
+
+function Name({ vhost, queue, tenant: { name, without_key, selector } }: { vhost: string; queue: string; tenant: Tenant }) {
+  const text = name ? <bdi>{name}</bdi> : <i>{name === '' ? 'empty name' : without_key ? 'without key' : 'name unknown'}</i>
+  return selector ? <a href={messagesLink(vhost, queue, selector)}>{text}</a> : text
+}
+
+/** The largest tenants of a queue with fair turns. A name leads to the tenant's messages. */
+export function Tenants({ vhost, queue }: { vhost: string; queue: string }) {
+  const { value, error } = useRead('/quorate/v1/queues/{vhost}/{queue}/tenants', { path: { vhost, queue } })
+  // tenants without a name differ only in their place
+  const tenants = value?.tenants.map((one, place) => ({ ...one, key: one.selector ? `=${one.name}` : String(place) }))
+  const others = value ? value.count - value.tenants.length : 0
+  return (
+    <Section title="Tenants">
+      {error?.status === 403 ? <p class="quiet">The names of tenants are content of messages, so they need the permission to read the queue.</p> : <Problem error={error} />}
+      {!error && (
+        <Table<Tenant & { key: string }>
+          label="Tenants"
+          items={tenants}
+          keyOf={(one) => one.key}
+          empty="No tenant has ready or unacknowledged messages."
+          columns={[
+            { name: 'Tenant', cell: (one) => <Name vhost={vhost} queue={queue} tenant={one} /> },
+            { name: 'Ready', number: true, cell: (one) => count(one.ready) },
+            { name: 'Unacked', number: true, wide: true, cell: (one) => count(one.unacked) },
+            { name: 'Oldest', number: true, cell: (one) => duration(one.oldest_ms / 1000) },
+            { name: 'Held by', cell: (one) => <>{one.held_by && <Badge>{one.held_by}</Badge>} {one.full && <Badge severity="warning">tenant-max-length</Badge>}</> },
+          ]}
+        />
+      )}
+      {others > 0 && <p class="quiet">And {plural(others, 'more tenant')}.</p>}
+    </Section>
+  )
+}
