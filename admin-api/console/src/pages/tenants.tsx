@@ -1,4 +1,5 @@
-import { type Schema, useRead } from '../data/api'
+import { useState } from 'preact/hooks'
+import { ApiError, type Schema, useRead } from '../data/api'
 import { count, duration, plural } from '../format'
 import { Badge, Problem, Section, Table } from '../ui'
 import { messagesLink } from './messages/selector'
@@ -12,14 +13,18 @@ function Name({ vhost, queue, tenant: { name, without_key, selector } }: { vhost
 
 /** The largest tenants of a queue with fair turns. A name leads to the tenant's messages. */
 export function Tenants({ vhost, queue }: { vhost: string; queue: string }) {
-  const { value, error } = useRead('/quorate/v1/queues/{vhost}/{queue}/tenants', { path: { vhost, queue } })
+  const [isRefused, setRefused] = useState(false)
+  const { value, error } = useRead('/quorate/v1/queues/{vhost}/{queue}/tenants', isRefused ? null : { path: { vhost, queue } })
+  if (!isRefused && error instanceof ApiError && error.error === 'not_authorised') {
+    setRefused(true)
+  }
   // tenants without a name differ only in their place
   const tenants = value?.tenants.map((one, place) => ({ ...one, key: one.selector ? `=${one.name}` : String(place) }))
   const others = value ? value.count - value.tenants.length : 0
   return (
     <Section title="Tenants">
-      {error?.status === 403 ? <p class="quiet">The names of tenants are content of messages, so they need the permission to read the queue.</p> : <Problem error={error} />}
-      {!error && (
+      {isRefused ? <p class="quiet">The names of tenants are content of messages, so they need the permission to read the queue.</p> : <Problem error={error} />}
+      {!isRefused && !error && (
         <Table<Tenant & { key: string }>
           label="Tenants"
           items={tenants}

@@ -11,7 +11,7 @@ import io.quorate.admin.service.QueueStatsCollector;
 import io.quorate.admin.service.Right;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.SuperStreamChanges;
-import io.quorate.admin.service.TenantList;
+import io.quorate.admin.service.TenantOperations;
 import io.quorate.admin.service.flows.Flows;
 import io.quorate.admin.service.trash.RemovalPlans;
 import io.quorate.admin.service.trash.Undo;
@@ -190,7 +190,7 @@ final class QueueServiceImpl implements Methods.Service {
   private CompletableFuture<ListTenantsResponse> listTenants(
       ListTenantsRequest request, Call call) {
     String vhost = Replies.vhost(request.getVhost());
-    return new TenantList(services, call.asClient(vhost), vhost, request.getQueue())
+    return new TenantOperations(services, call.asClient(vhost), vhost, request.getQueue())
         .largest(request.getLimit());
   }
 

@@ -2,7 +2,7 @@ package io.quorate.admin.http;
 
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
-import io.quorate.admin.service.TenantList;
+import io.quorate.admin.service.TenantOperations;
 import io.quorate.admin.v1.ListTenantsResponse;
 
 /** The tenants of a queue with fair turns. */
@@ -19,7 +19,7 @@ record TenantResource(Services services) implements Routes.Resource {
         .oneLater(
             ListTenantsResponse.class,
             call ->
-                new TenantList(services, call.user(), call.vhost(), call.path("queue"))
+                new TenantOperations(services, call.user(), call.vhost(), call.path("queue"))
                     .largest(call.wholeNumber("limit", 0)));
   }
 }

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
  * The largest tenants of a queue, for a user who may read its messages. Refusals are thrown at
  * once, or fail the future.
  */
-public record TenantList(Services services, UserDefinition user, String vhost, String name) {
+public record TenantOperations(Services services, UserDefinition user, String vhost, String name) {
 
   private static final int DEFAULT_LIMIT = 20;
 
