@@ -1,6 +1,6 @@
 // The messages of a queue: reading, searching, publishing and repairs.
 import { readFileSync } from 'node:fs'
-import { amend, api, button, cluster, expect, test } from './fixtures.js'
+import { amend, api, button, cluster, expect, logIn, row, test } from './fixtures.js'
 
 const inPath = encodeURIComponent
 const bodies = (page) => page.locator('summary code')
@@ -266,4 +266,31 @@ test('a header chooses the messages that are listed, and those that are deleted'
   await page.getByLabel('Value of the header').fill('other')
   await expect(page.getByRole('alert')).toContainText('cannot search')
   await expect(bodies(page)).toHaveCount(0)
+})
+
+test('a tenant leads to its messages', async ({ page, open, connect, check }) => {
+  const channel = await connect()
+  await channel.assertQueue('fair', { arguments: { 'x-tenant-key': 'header:customer', 'x-tenant-max-length': 3 } })
+  for (const customer of ['large', 'large', 'large', '<b>a&b', undefined]) {
+    channel.sendToQueue('fair', Buffer.from(`job of ${customer}`), { headers: { customer } })
+  }
+  await channel.waitForConfirms()
+  await open('queues/%2F/fair')
+  await expect(row(page, 'Tenants', /^large/)).toContainText('tenant-max-length')
+  await expect(row(page, 'Tenants', /^without key/).getByRole('link')).toHaveCount(0)
+  await check('tenants')
+  await page.getByRole('link', { name: '<b>a&b' }).click()
+  await expect(bodies(page)).toHaveText(['job of <b>a&b'])
+  await expect(text(page, '1 match in 5 messages')).toBeVisible()
+  await check('messages-of-a-tenant')
+})
+
+test('the tenants of a queue need the permission to read it', async ({ page }) => {
+  await api('PUT', 'queues/%2F/veiled', { durable: true, arguments: { 'x-tenant-key': 'routing-key' } })
+  await api('PUT', 'users/onlooker', { password: 'secret', tags: 'monitoring' })
+  await api('PUT', 'permissions/%2F/onlooker', { configure: '.*', write: '.*', read: '^$' })
+  await page.goto('/#/queues/%2F/veiled')
+  await logIn(page, 'onlooker', 'secret')
+  await expect(page.getByText('they need the permission to read the queue')).toBeVisible()
+  await expect(page.getByRole('table', { name: 'Tenants' })).toHaveCount(0)
 })

@@ -63,6 +63,12 @@ class ManualIT {
   }
 
   @Test
+  void tenantsTakeTurns(Cluster cluster) throws IOException {
+    runCommands("tenants", cluster);
+    runProgram("tenants", PythonClient.require("pika"), cluster);
+  }
+
+  @Test
   void aStreamIsReadFromAnAge(Cluster cluster) throws IOException {
     assertThat(runCommands("streams", cluster)).contains("Offset 0, ", "hello");
     runProgram("streams", PythonClient.require("pika"), cluster);
