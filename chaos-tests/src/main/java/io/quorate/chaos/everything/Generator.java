@@ -349,7 +349,8 @@ final class Generator {
         Action.tableOf("key", key, "first", published, "count", count, "bytes", bytes);
     published += count;
     for (Feature feature : features) {
-      if (dice.isWithin(feature == Feature.DEDUPLICATION ? 90 : 35)) {
+      boolean isUsual = feature == Feature.DEDUPLICATION || feature == Feature.TENANTS;
+      if (dice.isWithin(isUsual ? 90 : 35)) {
         details.putAll(propertiesOf(feature));
       }
     }
@@ -365,6 +366,7 @@ final class Generator {
       case DEDUPLICATION -> Map.of("keyed", true);
       case PRIORITIES -> Map.of("priority", dice.below(8));
       case GROUPS -> Map.of("groups", 3);
+      case TENANTS -> Map.of("tenants", 3);
       case DELAYS -> Map.of("delay", dice.number(200, 1_500), "delayKey", dice.text("a", "b"));
       case TRANSACTIONS -> Map.of("transaction", true);
       case REPAIRS -> Map.of("claimsDeathIn", otherQueue());

@@ -17,6 +17,7 @@ import java.util.stream.IntStream;
 /** Publishes the messages of one action as mandatory ones, and notes the answer to each. */
 final class Publishing {
   static final String OTHER_KEY_HEADER = "event";
+  static final String TENANT_HEADER = "customer";
 
   /** A body begins with the number of its message, filled up with spaces to this length. */
   static final int NUMBER_BYTES = 8;
@@ -96,6 +97,9 @@ final class Publishing {
     }
     if (action.has("groups")) {
       headers.put("x-group", "g" + index % action.number("groups"));
+    }
+    if (action.has("tenants")) {
+      headers.put(TENANT_HEADER, "t" + index % action.number("tenants"));
     }
     if (action.has("delay")) {
       headers.put("x-delay", action.number("delay"));

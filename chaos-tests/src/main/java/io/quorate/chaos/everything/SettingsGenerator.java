@@ -14,7 +14,7 @@ final class SettingsGenerator {
 
   private static final Pattern OF_OPERATORS =
       Pattern.compile(
-          "message-ttl|expires|max-length.*|overflow|delivery-limit|consumer-timeout|delayed-retry-.*|max-delivery-rate|cache-.*");
+          "message-ttl|expires|max-length.*|overflow|delivery-limit|consumer-timeout|delayed-retry-.*|max-delivery-rate|max-unacked|tenant-max-.*|cache-.*");
   static final int HOUR_MS = 3_600_000;
 
   private final Dice dice;
@@ -41,6 +41,9 @@ final class SettingsGenerator {
     }
     if (keys.containsKey("message-groups")) {
       keys.keySet().removeAll(Set.of("max-priority", "last-value"));
+    }
+    if (keys.containsKey("message-groups") || keys.containsKey("last-value")) {
+      keys.keySet().removeIf(key -> key.startsWith("tenant-"));
     }
     return asArguments(keys);
   }
@@ -71,7 +74,9 @@ final class SettingsGenerator {
       case DELIVERY_LIMIT -> Map.of("delivery-limit", dice.number(0, 1, 2, 5));
       case CONSUMER_TIMEOUT -> Map.of("consumer-timeout", dice.number(500, 1_000));
       case DELAYED_RETRY -> retryPauses();
-      case DELIVERY_RATE -> Map.of("max-delivery-rate", batch * dice.number(5, 20));
+      case DELIVERY_RATE -> Map.of("max-delivery-rate", rate());
+      case UNACKED_LIMIT -> Map.of("max-unacked", unacked());
+      case TENANTS -> tenants();
       case DEDUPLICATION ->
           dice.oneOf(
               List.of(
@@ -96,6 +101,23 @@ final class SettingsGenerator {
               "random");
       default -> Map.of();
     };
+  }
+
+  /** A restore would wait at a full tenant. */
+  private Map<String, Object> tenants() {
+    String header = "header:" + Publishing.TENANT_HEADER;
+    Map<String, Object> keys =
+        Action.tableOf("tenant-key", dice.text(header, header, "routing-key"));
+    if (dice.isWithin(50)) {
+      keys.put("tenant-max-unacked", unacked());
+    }
+    if (dice.isWithin(30)) {
+      keys.put("tenant-max-delivery-rate", rate());
+    }
+    if (dice.isWithin(40) && !features.contains(Feature.RESTORES)) {
+      keys.put("tenant-max-length", length());
+    }
+    return keys;
   }
 
   /** Only short pauses have the room to grow by a factor. */
@@ -193,6 +215,15 @@ final class SettingsGenerator {
 
   private int length() {
     return dice.number(batch / 2, batch, 2 * batch, 5 * batch);
+  }
+
+  private int rate() {
+    return batch * dice.number(5, 20);
+  }
+
+  /** A lower limit would keep a large scenario from draining in time. */
+  private int unacked() {
+    return dice.number(batch / 6, batch / 2);
   }
 
   static Map<String, Object> asArguments(Map<String, Object> keys) {

@@ -253,7 +253,7 @@ public final class Judge {
     if (queues.stream()
             .noneMatch(
                 queue ->
-                    traffic.canRefuse(queue, span)
+                    traffic.canRefuse(message, queue, span)
                         || topology.canEnd(queue, span)
                         || isStartingInRabbitMq(queue, message))
         && !traffic.canExceedQuota(1, span)) {

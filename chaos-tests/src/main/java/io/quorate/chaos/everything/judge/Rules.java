@@ -131,6 +131,11 @@ record Rules(
     return text("overflow").startsWith("reject-publish");
   }
 
+  /** The most waiting messages of one tenant. A queue without a key has no tenants. */
+  long tenantLimit() {
+    return has("tenant-key") ? limit("tenant-max-length") : UNLIMITED;
+  }
+
   boolean isPassingOnRefused() {
     return hasDeadLetters() && text("overflow").equals("reject-publish-dlx");
   }

@@ -514,7 +514,7 @@ final class Search {
     Predicate<String> endsThere =
         to ->
             arrives.test(to)
-                || (!isKept && traffic.canRefuse(to, span) && endsInTrash(stay, span))
+                || (!isKept && traffic.canRefuse(message, to, span) && endsInTrash(stay, span))
                 || (canBeCycle(stay, to, way)
                     && (endsInTrash(stay, span) || route.possible().stream().anyMatch(arrives)));
     return route.certain().isEmpty()

@@ -221,13 +221,42 @@ final class Traffic {
     return bodyBytes() + PROPERTY_BYTES * (hasOnlyPublishers(queue) ? 1L : 10L);
   }
 
-  boolean canRefuse(String queue, Span span) {
+  /** Whether a queue can have been too full for a message, as a whole or for its tenant. */
+  boolean canRefuse(Message message, String queue, Span span) {
     return topology
         .rules(queue, span)
-        .anyMatch(
-            rules ->
-                rules.isRefusing()
-                    && canExceed(queue, rules, length(queue, span.and(rules.span()).to())));
+        .anyMatch(rules -> canRefuse(message, queue, rules, span.and(rules.span()).to()));
+  }
+
+  private boolean canRefuse(Message message, String queue, Rules rules, long until) {
+    return (rules.isRefusing() && canExceed(queue, rules, length(queue, until)))
+        || lengthOfTenant(message, queue, rules, until) > rules.tenantLimit();
+  }
+
+  /**
+   * As {@link #length}, without the messages that certainly belong to other tenants. Any message
+   * can share the tenant of those without a key, because it can have come before the rule.
+   */
+  private long lengthOfTenant(Message message, String queue, Rules rules, long until) {
+    Action own = message.sent();
+    boolean isByRoutingKey = rules.text("tenant-key").equals("routing-key");
+    if (!hasOnlyPublishers(queue) || !(isByRoutingKey || own.has("tenants"))) {
+      return length(queue, until);
+    }
+    Stream<Action> all = publishes(queue, until).map(Step::action);
+    return isByRoutingKey
+        ? all.filter(other -> other.text("key").equals(own.text("key")))
+            .mapToLong(other -> other.number("count"))
+            .sum()
+        : all.filter(other -> other.has("tenants"))
+            .mapToLong(other -> countOfTenant(other, message.index() % own.number("tenants")))
+            .sum();
+  }
+
+  /** The messages of a publish belong to its tenants in turn. */
+  private static long countOfTenant(Action publish, int tenant) {
+    int tenants = publish.number("tenants");
+    return tenant < tenants ? (publish.number("count") - tenant + tenants - 1) / tenants : 0;
   }
 
   /** Whether the virtual host can have stored a multiple of its quota. */

@@ -448,6 +448,72 @@ class JudgeTest {
         .breaks(OWN_WORK);
   }
 
+  private static Planted withTenantsOf2(String key) {
+    return queue("x-tenant-key", key, "x-tenant-max-length", 2);
+  }
+
+  @Test
+  void onlyAFullTenantIsRefused() {
+    UnaryOperator<Planted> refuseFirstTenant =
+        history -> history.publish("q", 1, "tenants", 2).answered(Verb.NACKED);
+
+    refuseFirstTenant
+        .apply(withTenantsOf2("header:customer").publish("q", 3, "tenants", 2).ack("q", 0, 1, 2))
+        .isAllowed();
+    refuseFirstTenant
+        .apply(withTenantsOf2("header:customer").publish("q", 2, "tenants", 2).ack("q", 0, 1))
+        .isForbidden();
+    refuseFirstTenant
+        .apply(withTenantsOf2("header:customer").publish("q", 2).ack("q", 0, 1))
+        .isForbidden();
+    refuseFirstTenant
+        .apply(withTenantsOf2("routing-key").publish("q", 2).ack("q", 0, 1))
+        .isAllowed();
+    refuseFirstTenant
+        .apply(
+            withTenantsOf2("routing-key").fanout("x-all", "q").publish("x-all", 2).ack("q", 0, 1))
+        .isForbidden();
+    refuseFirstTenant
+        .apply(queue("x-tenant-max-length", 2).publish("q", 2).ack("q", 0, 1))
+        .isForbidden();
+  }
+
+  @Test
+  void messagesFromBeforeTheKeyShareTheTenantOfThoseWithoutIt() {
+    Supplier<Planted> history =
+        () ->
+            queue()
+                .publish("q", 2, "tenants", 2)
+                .policy("tenant-key", "header:customer", "tenant-max-length", 2);
+
+    history.get().publish("q", 1).answered(Verb.NACKED).ack("q", 0, 1).isAllowed();
+    history.get().publish("q", 1, "tenants", 2).answered(Verb.NACKED).ack("q", 0, 1).isForbidden();
+  }
+
+  @Test
+  void tenantsExcuseNoLoss() {
+    Supplier<Planted> capped = () -> withTenantsOf2("routing-key").policy("max-unacked", 1);
+
+    capped.get().publish("q", 3).ack("q", 0, 1, 2).isAllowed();
+    capped.get().publish("q", 3).ack("q", 1, 2).isForbidden();
+    capped.get().publish("q", 3).ack("q", 1, 2).salvage("q", 0).isForbidden();
+  }
+
+  @Test
+  void aDeadLetterThatMeetsAFullTenantReturnsFromTheTrash() {
+    IntFunction<Planted> rejected =
+        limit ->
+            queue(lettersTo("sink"))
+                .policyOf("s", "^sink$", 1, "tenant-key", "routing-key", "tenant-max-length", limit)
+                .publish("q", 2)
+                .take("q", "reject", 0, 1)
+                .ack("sink", 0);
+
+    rejected.apply(1).salvage("q", 1).isAllowed();
+    rejected.apply(1).isForbidden();
+    rejected.apply(2).salvage("q", 1).isForbidden();
+  }
+
   private static Planted processedKey() {
     return queue()
         .policy(DEDUPLICATION, true, "cache-size", 9)
