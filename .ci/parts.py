@@ -118,4 +118,4 @@ SUBJECTS = ALL - expand("readme timing")
 # The two parts that the core lacks take a third of the step "nodes", and with them the gate exceeds its budget.
 CORE = expand("verify static model replication nodes protocols upgrade failover chaos everything") - expand("commands lifecycle")
 FURTHER = sorted(SUBJECTS - CORE)
-CHAOS_RUNS = ["queue", "order", "catalog", "large", "atomic", "dead-letters", "lifecycle", "many-queues", "backlog"]
+CHAOS_RUNS = ["queue", "order", "catalog", "large", "atomic", "dead-letters", "lifecycle", "many-queues", "tenants", "backlog"]

@@ -1,8 +1,10 @@
 package io.quorate.chaos.check;
 
 import io.quorate.chaos.check.Disturbances.Fault;
+import io.quorate.chaos.history.Event;
 import io.quorate.chaos.history.Kind;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -39,7 +41,8 @@ final class AvailabilityChecker extends Checker {
     long drain = history.phaseStart("drain");
     long end = drain < 0 ? publishes.stream().mapToLong(Operation::end).max().orElse(0) : drain;
     Set<String> limited =
-        history.all(Kind.LIMIT).stream().map(Operation::target).collect(Collectors.toSet());
+        new HashSet<>(SingleActiveConsumerChecker.queues(history, Event.TENANT_MAX_LENGTH));
+    history.forEach(limit -> limited.add(limit.target()), Kind.LIMIT);
     Predicate<Operation> isAnswered = // a full queue answers by a refusal
         publish -> publish.ok() || (publish.isRefused() && limited.contains(publish.target()));
     if (!findGaps("", publishes, isAnswered, end, nodes, findings)) {

@@ -34,6 +34,10 @@ public final class Checks {
           new SingleActiveConsumerChecker(),
           new MessageGroupChecker(),
           new LengthLimitChecker(),
+          new TenantOrderChecker(),
+          new UnackedCapChecker(),
+          new TenantRateChecker(),
+          new TenantLengthChecker(),
           new CatalogVisibilityChecker(),
           new RoutingChecker(),
           // the cluster

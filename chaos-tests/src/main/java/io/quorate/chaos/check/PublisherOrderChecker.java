@@ -1,5 +1,6 @@
 package io.quorate.chaos.check;
 
+import io.quorate.chaos.history.Event;
 import io.quorate.chaos.history.Kind;
 import io.quorate.chaos.history.Message;
 import java.util.Comparator;
@@ -13,7 +14,8 @@ import java.util.stream.Collectors;
 /**
  * The messages of each publisher are delivered in its order: on each channel those without {@code
  * redelivered}, and in queues with a single consumer all, without gaps. Delayed messages and dead
- * letters have no order. In queues with message groups only those of one group have one.
+ * letters have no order. In queues with message groups or tenants, only those of one group or
+ * tenant have one.
  */
 final class PublisherOrderChecker extends Checker {
 
@@ -28,20 +30,20 @@ final class PublisherOrderChecker extends Checker {
   void check(History history, Findings findings) {
     Map<Stream, Message> last = new HashMap<>();
     Set<String> grouped = MessageGroupChecker.queues(history);
+    Set<String> ofTenants = SingleActiveConsumerChecker.queues(history, Event.TENANT_KEY);
     for (Operation delivery : history.all(Kind.DELIVER, Kind.GET)) {
       Message message = delivery.message();
       if (delivery.isDelivery()
           && message != null
           && !delivery.redelivered()
           && history.waitMs(message) < 0) {
+        String queue = delivery.target();
+        int group =
+            grouped.contains(queue)
+                ? message.group()
+                : ofTenants.contains(queue) ? message.tenant() : 0;
         Message before =
-            last.put(
-                new Stream(
-                    message.publisher(),
-                    delivery.target(),
-                    delivery.channel(),
-                    grouped.contains(delivery.target()) ? message.group() : 0),
-                message);
+            last.put(new Stream(message.publisher(), queue, delivery.channel(), group), message);
         findings.count("messages compared", before == null ? 0 : 1);
         if (before != null && before.counter() > message.counter()) {
           findings.violation("reordering: after %s came %s".formatted(before, delivery));

@@ -78,24 +78,28 @@ final class SingleActiveConsumerChecker extends Checker {
                 findings.count(ACTIVE);
                 return new TreeMap<>();
               });
-      long answered =
-          answers
-              .getOrDefault(delivery.channel(), Map.of())
-              .getOrDefault(delivery.tag(), Long.MAX_VALUE);
-      long open = history.channels().certainlyOpenUntil(delivery.channel());
-      Held held = new Held(delivery, Math.min(answered, open));
+      Held held = Held.of(history, delivery, answers);
       Held before = own.isEmpty() ? held : own.lastEntry().getValue();
       own.put(delivery.end(), before.until() > held.until() ? before : held);
     }
   }
 
   /** The cluster cannot know what consumers do at a node that it does not reach. */
-  private static boolean isExcused(History history, Operation held, Operation delivery) {
+  static boolean isExcused(History history, Operation held, Operation delivery) {
     return history.disturbances().anyFaultOf(held.node(), held.start(), delivery.end());
   }
 
   /** A delivery that its channel certainly has, from its arrival until a time. */
-  private record Held(Operation delivery, long until) {}
+  record Held(Operation delivery, long until) {
+    static Held of(History history, Operation delivery, Map<Integer, Map<Long, Long>> answers) {
+      long answered =
+          answers
+              .getOrDefault(delivery.channel(), Map.of())
+              .getOrDefault(delivery.tag(), Long.MAX_VALUE);
+      long open = history.channels().certainlyOpenUntil(delivery.channel());
+      return new Held(delivery, Math.min(answered, open));
+    }
+  }
 
   /** When clients acked, requeued or discarded their deliveries: by channel and delivery tag. */
   static Map<Integer, Map<Long, Long>> answers(History history) {

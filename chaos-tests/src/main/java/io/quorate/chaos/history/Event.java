@@ -67,6 +67,14 @@ public record Event(
   /** The argument of a queue with message groups; in the detail of its declaration. */
   public static final String MESSAGE_GROUPS = "x-message-groups";
 
+  /** The argument of a queue with tenants; in the detail of its declaration, as are the caps. */
+  public static final String TENANT_KEY = "x-tenant-key";
+
+  public static final String TENANT_MAX_UNACKED = "x-tenant-max-unacked";
+  public static final String TENANT_MAX_RATE = "x-tenant-max-delivery-rate";
+  public static final String TENANT_MAX_LENGTH = "x-tenant-max-length";
+  public static final String MAX_UNACKED = "x-max-unacked";
+
   /** In the detail of a stream's declaration. */
   public static final String STREAM = "x-queue-type=stream";
 

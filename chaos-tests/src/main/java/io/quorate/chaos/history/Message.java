@@ -13,6 +13,16 @@ public record Message(int publisher, int counter) {
     return counter % 5;
   }
 
+  /** Its tenant, in queues with tenants. Of ten messages, the four tenants have 6, 2, 1 and 1. */
+  public int tenant() {
+    return switch (counter % 10) {
+      case 2, 7 -> 1;
+      case 4 -> 2;
+      case 9 -> 3;
+      default -> 0;
+    };
+  }
+
   @Override
   public String toString() {
     return "p" + publisher + "-" + counter;

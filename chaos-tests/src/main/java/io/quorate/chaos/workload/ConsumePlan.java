@@ -35,7 +35,12 @@ public record ConsumePlan(
     /** Messages are settled when they are sent. */
     NO_ACK,
     /** It wants to be the only consumer, mostly, and tries again when it is refused. */
-    EXCLUSIVE
+    EXCLUSIVE,
+    /**
+     * It works on all its deliveries at once, and acks each when it is done. Most take no time, and
+     * some up to twice {@code handlingMs}, so that they outlast a failover.
+     */
+    PARALLEL
   }
 
   /** Acks everything, some time later, and never leaves. */

@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +23,9 @@ public final class Consumer extends AmqpClient {
 
   /** After a refusal, about. */
   private static final int RETRY_MS = 600;
+
+  /** One in so many deliveries of a parallel consumer takes time. */
+  private static final int LONG_JOB_EVERY = 10;
 
   private final ConsumePlan plan;
   private volatile boolean finishing;
@@ -91,6 +96,9 @@ public final class Consumer extends AmqpClient {
     /** Unacknowledged, in the order of their delivery tags. Guarded by this. */
     private final ArrayDeque<Delivery> held = new ArrayDeque<>();
 
+    /** When each job of a parallel consumer is done. Guarded by this. */
+    private final Map<Delivery, Long> doneAt = new HashMap<>();
+
     Session(RecordedChannel channel) throws IOException {
       this.channel = channel;
       this.acks = new PendingAcks(channel, plan.prefetch());
@@ -114,7 +122,7 @@ public final class Consumer extends AmqpClient {
     }
 
     private void handle(Delivery delivery) {
-      if (plan.handlingMs() > 0 && !finishing) {
+      if (plan.handlingMs() > 0 && plan.mode() != Mode.PARALLEL && !finishing) {
         Await.pause(Duration.ofMillis(plan.handlingMs()));
       }
       if (plan.mode() != Mode.NO_ACK) {
@@ -133,7 +141,10 @@ public final class Consumer extends AmqpClient {
         return;
       }
       held.add(delivery);
-      if (finishing || held.size() > 2 * plan.held()) {
+      if (plan.mode() == Mode.PARALLEL && !finishing) {
+        int ms = random.nextInt(LONG_JOB_EVERY) == 0 ? random.nextInt(2 * plan.handlingMs()) : 0;
+        doneAt.put(delivery, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ms));
+      } else if (finishing || held.size() > 2 * plan.held()) {
         ackDownTo(finishing ? 0 : plan.held());
       }
     }
@@ -146,9 +157,19 @@ public final class Consumer extends AmqpClient {
       acks.ack(acked, random.nextBoolean());
     }
 
+    private synchronized void ackDone() throws IOException {
+      long now = System.nanoTime();
+      doneAt.values().removeIf(time -> time - now <= 0);
+      List<Delivery> done = held.stream().filter(one -> !doneAt.containsKey(one)).toList();
+      held.removeAll(done);
+      acks.ack(done, false);
+    }
+
     void makeCertain() throws IOException {
       if (finishing) {
         ackDownTo(0);
+      } else if (plan.mode() == Mode.PARALLEL) {
+        ackDone();
       }
       acks.makeCertain();
     }

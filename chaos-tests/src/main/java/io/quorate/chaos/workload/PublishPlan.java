@@ -13,7 +13,7 @@ import java.util.List;
  * @param numbered whether the messages have the numbers of a producer, and are published again
  *     until they are confirmed
  * @param timer of each message
- * @param grouped whether the messages have groups
+ * @param grouped whether the messages have groups and tenants
  */
 public record PublishPlan(
     double ratePerSecond,
@@ -35,6 +35,7 @@ public record PublishPlan(
   }
 
   static final int LONGEST_WAIT_MS = 3_000;
+  static final String TENANT_HEADER = "customer";
 
   /**
    * Where a message is sent.

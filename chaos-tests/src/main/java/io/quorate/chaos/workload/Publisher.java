@@ -139,6 +139,7 @@ public final class Publisher extends AmqpClient {
     }
     if (plan.grouped()) {
       headers.put("x-group", message.publisher() + "." + message.group());
+      headers.put(PublishPlan.TENANT_HEADER, "t" + message.tenant());
     }
     if (plan.timer() == Timer.DELAY) {
       headers.put("x-delay", waitMs);

@@ -18,6 +18,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeoutException;
 
 /** What each workload consists of. */
@@ -545,6 +546,44 @@ public enum Workloads {
     @Override
     void addClients(Workload workload) throws IOException {
       workload.addDetour();
+    }
+  },
+
+  TENANTS("large and small tenants with caps, and jobs that outlast a failover", Set.of()) {
+    private static final int LONG_JOB_MS = 2000;
+
+    @Override
+    void addClients(Workload workload) throws IOException {
+      List<String> queues = new ArrayList<>();
+      for (int node : workload.nodes()) {
+        queues.add(workload.declareQueue("shared-" + node, node, caps(3, Event.MAX_UNACKED, 8)));
+        queues.add(workload.declareQueue("serial-" + node, node, caps(1)));
+        queues.add(
+            workload.declareQueue("paced-" + node, node, caps(8, Event.TENANT_MAX_RATE, 10)));
+      }
+      ConsumePlan working = acking(queues).with(Mode.PARALLEL).handling(LONG_JOB_MS);
+      for (int node : workload.nodes()) {
+        workload.publish(node, PublishPlan.toQueues(queues, workload.ratePerNode()).inGroups());
+        workload.consume(node, working);
+        workload.consume(node, working.rejecting(0.05, 0).leavingAfter(4000));
+      }
+    }
+
+    private static Map<String, Object> caps(int unacked, String further, int value) {
+      Map<String, Object> arguments = caps(unacked);
+      arguments.put(further, value);
+      return arguments;
+    }
+
+    private static Map<String, Object> caps(int unacked) {
+      return new TreeMap<>(
+          Map.of(
+              Event.TENANT_KEY,
+              "header:" + PublishPlan.TENANT_HEADER,
+              Event.TENANT_MAX_UNACKED,
+              unacked,
+              Event.TENANT_MAX_LENGTH,
+              20));
     }
   };
 
