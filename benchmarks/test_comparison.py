@@ -365,7 +365,7 @@ class RelayNode(socketserver.StreamRequestHandler):
             if kind == 3:
                 published += 1
                 self.wfile.write(confirm(published))
-                server.consumers[queue].write(method(60, 60, bytes(9)) + frame(2, 1, struct.pack(">IQ", 0, 16)) + frame(3, 1, payload[:16]))
+                server.consumers[queue].write(method(60, 60, bytes(10)) + frame(2, 1, struct.pack(">IQ", 0, 16)) + frame(3, 1, payload[:16]))
             elif reply := self.REPLIES.get(called):
                 self.wfile.write(method(*reply, bytes(8)))
 
@@ -536,6 +536,36 @@ class Generator(unittest.TestCase):
     def test_an_early_message_has_a_negative_latency(self):
         counts, _ = self.with_ledger(bytes(3), f"-C 3 -M delay -T {time.monotonic() * 1e6 + 1e9:.0f}")
         self.assertLess(counts["consumer_max_us"], -9e8)
+
+    def deliver(self, deliveries, arguments):
+        """Hands one consumer these numbers, each with its flag. Returns the counts."""
+
+        def serve(stream, send):
+            stream.read(8)
+            send(method(10, 10))
+            pending = iter(deliveries)
+            while head := stream.read(7):
+                called = struct.unpack(">HH", stream.read(struct.unpack(">BHI", head)[2] + 1)[:4])
+                if reply := RelayNode.REPLIES.get(called):
+                    send(method(*reply))
+                if called in ((60, 20), (60, 80)) and (delivery := next(pending, None)):
+                    body = struct.pack(">QQ", 0, delivery[0])
+                    send(method(60, 60, bytes(9) + bytes([delivery[1]])) + frame(2, 1, struct.pack(">IQ", 0, 16)) + frame(3, 1, body))
+
+        with tempfile.NamedTemporaryFile() as ledger:
+            Path(ledger.name).write_bytes(bytes([stock.WAITING] * 4))
+            return self.converse(f"-x 0 -D {len(deliveries)} -L {ledger.name} -M tenant -N 2 {arguments}", serve)
+
+    def test_a_message_may_overtake_only_those_of_other_tenants(self):
+        deliveries = [(2, False), (0, True), (3, False), (1, False)]
+        self.assertEqual(self.deliver(deliveries, "-B 2")["flagged"], 1)
+        with self.assertRaisesRegex(Failure, "out of order: expected 0 before 2"):
+            self.deliver(deliveries, "-B 1")
+
+    def test_a_worker_counts_its_time_for_the_tenant_of_its_job(self):
+        counts = self.deliver([(0, False), (2, False)], "-q 1 -J 20000 -J 5")
+        self.assertGreaterEqual(counts["worked_0_us"], 40_000)
+        self.assertEqual(counts["worked_1_us"], 0)
 
     def test_an_invalid_option_is_an_error(self):
         with self.assertRaisesRegex(Failure, "invalid -s: expected a number from 8 to 1048576, got '7'"):

@@ -3,20 +3,15 @@ from __future__ import annotations
 
 import argparse
 import random
-import shutil
-import tempfile
 import time
 from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
-from pathlib import Path
 
-from . import amqp, generator, machine
+from . import amqp, generator
 from .brokers import await_condition
-from .perftest import BENCHMARKS
 from .processes import Failure, run_program
-from .quorate import Quorate
-from .stock import BODY_BYTES, PREFETCH, Cost, Counts, Rig, Stock
+from .stock import BODY_BYTES, PREFETCH, Cost, Counts, Rig, Stock, add_options, judge, start_rig
 
 ROWS = (
     "peeks", "single-peeks", "repairs", "greedy", "requeues", "priorities", "groups", "last-values", "retries", "delays", "expiry",
@@ -46,10 +41,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     add("--only", default=",".join(ROWS), metavar="ROW,...", help=f"from plain, {', '.join(ROWS)}; default: all. The row plain always runs")
     add("--messages", type=int, default=1_000_000, metavar="N", help="in a backlog; default 1000000. The fleet has a queue for every 50")
     add("--nodes", type=int, default=3, choices=range(1, 10), metavar="N", help="default 3")
-    add("--cold", action="store_true", help="remove the files of the nodes from the page cache before each row")
-    add("--dist", type=Path, metavar="ARCHIVE", help="quorate-VERSION.tar.gz; default: of this checkout")
-    add("--keep", action="store_true", help="keep the data and the logs of the nodes in benchmarks/target")
-    machine.add_options(parser)
+    add_options(parser)
     options = parser.parse_args(arguments)
     options.only = options.only.split(",")
     if unknown := set(options.only) - {"plain", *ROWS}:
@@ -57,10 +49,6 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     if options.messages < 1000:
         parser.error(f"expected at least 1000 messages, got {options.messages}")
     return options
-
-
-def _judge(is_met: bool) -> str:
-    return "met" if is_met else "MISSED"
 
 
 def _longest_ms(counts: Counts) -> float:
@@ -101,8 +89,8 @@ class Rows:
 
     def _report(self, name: str, cost: Cost, is_stored_again: bool = False, has_rate_goal: bool = True) -> None:
         read, share = cost.times(max(cost.read_bytes, cost.disk_bytes)), cost.rate() / self.plain_rate
-        text = f"{cost.messages:>9,}{cost.times(cost.read_bytes):8.1f}{cost.times(cost.disk_bytes):8.1f} {_judge(read <= MOST_READ):7}"
-        text += f"{cost.rate():9,.0f}{share:7.2f} {_judge(share >= LEAST_RATE) if has_rate_goal else '':7}{cost.cpu_us():7.1f}"
+        text = f"{cost.messages:>9,}{cost.times(cost.read_bytes):8.1f}{cost.times(cost.disk_bytes):8.1f} {judge(read <= MOST_READ):7}"
+        text += f"{cost.rate():9,.0f}{share:7.2f} {judge(share >= LEAST_RATE) if has_rate_goal else '':7}{cost.cpu_us():7.1f}"
         if is_stored_again:
             text += f"  {cost.rate() * (1 / self.fill_rate + 1 / self.plain_rate):.2f} of a plain fill and drain"
         self._say(name, text)
@@ -195,9 +183,9 @@ class Rows:
                 quiet_ms, wait_ms = self._waits(die, f"-u {TARGET}", stock.leader)
         alone = (before + self._neighbour_rate(stock)) / 2
         self._say("greedy", f"a neighbour gets {beside:,.0f} a second beside {waiting - ready:,} unacknowledged messages, and {alone:,.0f} alone: "
-                  f"{beside / alone:.2f}, goal {LEAST_NEIGHBOUR} {_judge(beside / alone >= LEAST_NEIGHBOUR)}")
+                  f"{beside / alone:.2f}, goal {LEAST_NEIGHBOUR} {judge(beside / alone >= LEAST_NEIGHBOUR)}")
         self._say("greedy", f"it waits {wait_ms:.0f} ms when that consumer dies, and {quiet_ms:.0f} ms before; goal {MOST_DEATH_MS} "
-                  f"{_judge(wait_ms <= MOST_DEATH_MS)}")
+                  f"{judge(wait_ms <= MOST_DEATH_MS)}")
 
     def _waits(self, incident: Callable[[], None], queues: str, *nodes: int) -> tuple[float, float]:
         """The longest wait for a confirm or a delivery under a light load: in the second before an incident, and during it."""
@@ -283,10 +271,10 @@ class Rows:
                 self._report("reminders", cost, has_rate_goal=False)
             costs.append(cost)
         late_ms, growth = counts["consumer_p99_us"] / 1000, costs[1].cpu_us() / costs[0].cpu_us()
-        self._say("reminders", f"{late_ms:.0f} ms late at the 99th percentile, goal {MOST_LATE_MS} {_judge(late_ms <= MOST_LATE_MS)}; median "
+        self._say("reminders", f"{late_ms:.0f} ms late at the 99th percentile, goal {MOST_LATE_MS} {judge(late_ms <= MOST_LATE_MS)}; median "
                   f"{counts['consumer_p50_us'] / 1000:.0f} ms. That of their confirms was {counts['confirm_p99_us'] / 1000:.0f} ms")
         self._say("reminders", f"ten times the backlog takes {growth:.2f} times the CPU time for each message, goal {MOST_GROWTH} "
-                  f"{_judge(growth <= MOST_GROWTH)}")
+                  f"{judge(growth <= MOST_GROWTH)}")
 
     def _fleet(self) -> None:
         """A bystander has a queue at each node. With one node, the generator's only queue has no number."""
@@ -319,26 +307,12 @@ class Rows:
                 raise Failure(f"expected {count:,} queues, got {declared:,}")
             quiet_ms, wait_ms = self._waits(leave, f"-u bystander -Q {cluster.nodes}", *cluster.numbers())
         self._say("fleet", f"others wait {wait_ms:.0f} ms when {count:,} auto-delete queues go, and {quiet_ms:.0f} ms before; goal {MOST_FLEET_MS} "
-                  f"{_judge(wait_ms <= MOST_FLEET_MS)}")
+                  f"{judge(wait_ms <= MOST_FLEET_MS)}")
 
 
 def measure(options: argparse.Namespace) -> int:
-    (BENCHMARKS / "target").mkdir(exist_ok=True)
-    machine.check_quiet(options.busy_ok)
-    data = Path(tempfile.mkdtemp(prefix="backlog-orders-", dir=BENCHMARKS / "target"))
-    cluster = Quorate(data / "cluster", options.nodes, options.port_offset, options.dist and options.dist.resolve(), {"QUORATE_HEAP": HEAP})
-    try:
-        rig = Rig(cluster, generator.build(data), options.cold)
-        cluster.start()
-        print(f"{options.messages:,} messages, {options.nodes} nodes, a {'cold' if options.cold else 'warm'} page cache, Quorate {cluster.version()}",
-              flush=True)
+    with start_rig("backlog-orders", options, options.nodes, HEAP) as rig:
         return 0 if Rows(rig, options.messages, options.only).run() else 1
-    except (OSError, amqp.AmqpError) as failure:
-        raise Failure(f"a client has failed: {failure}") from failure
-    finally:
-        cluster.stop()
-        if not options.keep:
-            shutil.rmtree(data, ignore_errors=True)
 
 
 def main(arguments: list[str]) -> int:

@@ -1,6 +1,9 @@
 """A queue that the load generator fills and drains, with a ledger that shows whether each message has arrived."""
 from __future__ import annotations
 
+import argparse
+import shutil
+import tempfile
 import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
@@ -8,6 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from . import amqp, generator, machine
+from .perftest import BENCHMARKS
 from .processes import Failure, cpu_sampler, read_bytes
 from .quorate import Quorate
 
@@ -44,6 +48,37 @@ class Rig:
             self.cluster.delete(list(arguments), list(arguments))
 
 
+def add_options(parser: argparse.ArgumentParser) -> None:
+    """Those that `start_rig` reads."""
+    parser.add_argument("--cold", action="store_true", help="remove the files of the nodes from the page cache before each row")
+    parser.add_argument("--dist", type=Path, metavar="ARCHIVE", help="quorate-VERSION.tar.gz; default: of this checkout")
+    parser.add_argument("--keep", action="store_true", help="keep the data and the logs of the nodes in benchmarks/target")
+    machine.add_options(parser)
+
+
+@contextmanager
+def start_rig(name: str, options: argparse.Namespace, nodes: int, heap: str) -> Iterator[Rig]:
+    (BENCHMARKS / "target").mkdir(exist_ok=True)
+    machine.check_quiet(options.busy_ok)
+    data = Path(tempfile.mkdtemp(prefix=f"{name}-", dir=BENCHMARKS / "target"))
+    cluster = Quorate(data / "cluster", nodes, options.port_offset, options.dist and options.dist.resolve(), {"QUORATE_HEAP": heap})
+    try:
+        rig = Rig(cluster, generator.build(data), options.cold)
+        cluster.start()
+        print(f"{options.messages:,} messages, {nodes} nodes, a {'cold' if options.cold else 'warm'} page cache, Quorate {cluster.version()}", flush=True)
+        yield rig
+    except (OSError, amqp.AmqpError) as failure:
+        raise Failure(f"a client has failed: {failure}") from failure
+    finally:
+        cluster.stop()
+        if not options.keep:
+            shutil.rmtree(data, ignore_errors=True)
+
+
+def judge(is_met: bool) -> str:
+    return "met" if is_met else "MISSED"
+
+
 @dataclass(frozen=True)
 class Cost:
     """What it took to read so many messages. The CPU time is that of all nodes, and the bytes are those of the leader."""
@@ -66,25 +101,26 @@ class Cost:
 
 
 class Stock:
-    """Clients connect to the leader of the queue."""
+    """Clients connect to `node`, which is the leader of the queue at first."""
 
     def __init__(self, rig: Rig, name: str, count: int) -> None:
         self.rig = rig
         self.name = name
         self.count = count
-        self.leader = rig.cluster.leader_of_new(name)
+        self.leader = self.node = rig.cluster.leader_of_new(name)
         self.limit_s = 60 + count / SLOWEST
         self.ledger = rig.cluster.directory / "ledger"
         self.ledger.write_bytes(bytes(count))
 
     def _start(self, queue: str, words: str, wait_s: float = 0) -> generator.Load:
-        return self.rig.start(f"-u {queue} -e -d -s {BODY_BYTES} -L {self.ledger} -z {self.limit_s + wait_s:.0f} {words}", self.leader)
+        return self.rig.start(f"-u {queue} -e -d -s {BODY_BYTES} -L {self.ledger} -z {self.limit_s + wait_s:.0f} {words}", self.node)
 
-    def fill(self, marks: str = "") -> Counts:
-        with self._start(self.name, f"-F -y 0 -c 1000 -C {self.count} {marks}") as load:
+    def fill(self, marks: str = "", count: int = 0) -> Counts:
+        count = count or self.count
+        with self._start(self.name, f"-F -y 0 -c 1000 -C {count} {marks}") as load:
             counts = load.result()[0]
-        if counts["confirmed"] < self.count:
-            raise Failure(f"expected {self.count:,} confirms, got {counts['confirmed']:,} in {counts['seconds']:.0f} s")
+        if counts["confirmed"] < count:
+            raise Failure(f"expected {count:,} confirms, got {counts['confirmed']:,} in {counts['seconds']:.0f} s")
         return counts
 
     def consume(self, count: int, words: str = "", queue: str = "", wait_s: float = 0) -> generator.Load:
@@ -95,8 +131,8 @@ class Stock:
         with self.consume(count, words, queue) as load:
             return int(load.result()[0]["received"])
 
-    def outstanding(self) -> int:
-        states = self.ledger.read_bytes()
+    def outstanding(self, first: int = 0) -> int:
+        states = self.ledger.read_bytes()[first:]
         return states.count(WAITING) + states.count(RETURNED)
 
     def check_arrived(self) -> None:

@@ -212,7 +212,8 @@ static void close_client(Client *client) {
 }
 
 static void put_properties(Client *client, const char *mark_text) {
-  static const int flags[] = {[DELAY] = HAS_HEADERS, [GROUP] = HAS_HEADERS, [PRIORITY] = HAS_PRIORITY, [EXPIRATION] = HAS_EXPIRATION, [KEY] = 0};
+  static const int flags[] = {
+      [DELAY] = HAS_HEADERS, [GROUP] = HAS_HEADERS, [TENANT] = HAS_HEADERS, [PRIORITY] = HAS_PRIORITY, [EXPIRATION] = HAS_EXPIRATION, [KEY] = 0};
   Wire *wire = &client->wire;
   put_number(wire, (uint64_t)(HAS_DELIVERY_MODE | flags[client->mark]), 2);
   if (flags[client->mark] == HAS_HEADERS) {
@@ -222,7 +223,7 @@ static void put_properties(Client *client, const char *mark_text) {
       put_number(wire, 'l', 1);
       put_number(wire, client->mark_value, 8);
     } else {
-      put_string(wire, "x-group", 1);
+      put_string(wire, client->mark == GROUP ? "x-group" : "tenant", 1);
       put_number(wire, 'S', 1);
       put_string(wire, mark_text, 4);
     }
@@ -281,6 +282,7 @@ static Event next_event(Client *client) {
     if (frame.method == BASIC_DELIVER) {
       take_bytes(&frame.rest, take_number(&frame.rest, 1)); /* the consumer tag */
       client->amqp.delivery_tag = take_number(&frame.rest, 8);
+      client->amqp.is_redelivered = take_number(&frame.rest, 1) & 1;
     } else if (frame.type == FRAME_HEADER) {
       take_number(&frame.rest, 4); /* class and weight */
       client->amqp.body_left = take_number(&frame.rest, 8);
@@ -297,7 +299,8 @@ static Event next_event(Client *client) {
           settle_amqp(client, client->amqp.delivery_tag, ACK);
         }
         return (Event){
-            .kind = DELIVERY, .count = 1, .published_at = client->amqp.published_at, .number = client->amqp.number, .tag = client->amqp.delivery_tag};
+            .kind = DELIVERY, .count = 1, .published_at = client->amqp.published_at, .number = client->amqp.number, .tag = client->amqp.delivery_tag,
+            .is_redelivered = client->amqp.is_redelivered};
       }
     }
   }

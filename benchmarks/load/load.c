@@ -40,13 +40,17 @@ static const char USAGE[] =
     "  -n          a new connection for each message: connect, declare, publish, await the confirm, close\n"
     "  -L FILE     with AMQP: number the messages, and keep their states in this file, which has one byte for each. These options need it:\n"
     "  -M MARK     give each message a random delay, expiration, priority, group or key. A key is its routing key, and replaces an earlier message\n"
-    "  -N N        so many priorities, groups or keys; or the messages fall due within so many microseconds\n"
+    "              With the mark tenant, the messages have the header of that name in turn, and consumers check the order of each tenant\n"
+    "  -B N        so many messages in a row have one tenant; default 1\n"
+    "  -J US       a consumer works so long on a message before it acks; once for each tenant, and with -q 1\n"
+    "  -f N        publish from this number on, and measure the latencies of these messages only; default 0\n"
+    "  -N N        so many priorities, groups, keys or tenants; or the messages fall due within so many microseconds\n"
     "  -T US       the first message falls due at this time of the monotonic clock. A latency counts from the time at which a message is due\n"
     "  -O OUTCOME  of a message's first delivery: ack, requeue, reject or hold; default ack\n"
     "  -K N        keep N messages unsettled, and requeue or reject them in random order; needs -D";
 
 enum { SECOND_US = 1000000, MOST_IN_FLIGHT = 1 << 14, MOST_SAMPLES = 1 << 23, LONGEST_NAME = 255, PATIENCE_S = 30 };
-enum { MOST_CONSUMERS = 100, MOST_AHEAD = 2000, MOST_PORTS = 9, MOST_QUEUES = 1000, SAMPLING_US = 20000, NOISE_BYTES = 1 << 22 };
+enum { MOST_AHEAD = 2000, MOST_PORTS = 9, MOST_QUEUES = 1000, SAMPLING_US = 20000, NOISE_BYTES = 1 << 22 };
 
 typedef struct {
   const Protocol *protocol;
@@ -75,8 +79,8 @@ typedef struct {
 } Publisher;
 
 static Options options = {
-    .protocol = &AMQP, .target.prefetch = 200, .backlog.range = 1, .consumers = 1, .queues = 1, .has_publisher = true, .size = 1024,
-    .most_unconfirmed = 200, .most_published = UINT64_MAX, .most_received = UINT64_MAX};
+    .protocol = &AMQP, .target.prefetch = 200, .backlog.range = 1, .backlog.block = 1, .consumers = 1, .queues = 1, .has_publisher = true,
+    .size = 1024, .most_unconfirmed = 200, .most_published = UINT64_MAX, .most_received = UINT64_MAX};
 static Publisher publishers[MOST_PORTS];
 static char queue_names[MOST_QUEUES][LONGEST_NAME + 1];
 static Client consumers[MOST_CONSUMERS];
@@ -138,7 +142,7 @@ static Publisher *next_publisher(void) {
 static int64_t publish(Publisher *publisher) {
   int64_t now = now_us();
   uint8_t *body = noise + published * options.size % NOISE_BYTES;
-  int64_t due_at = options.target.has_ledger ? mark_message(&publisher->client, published, body, now) : now;
+  int64_t due_at = options.target.has_ledger ? mark_message(&publisher->client, options.backlog.first + published, body, now) : now;
   memcpy(body, &(uint64_t){htobe64((uint64_t)due_at)}, TIME_BYTES);
   publisher->client.published++;
   options.protocol->publish(&publisher->client, queue_names[next_queue()], body, options.size);
@@ -240,10 +244,10 @@ static void handle_events(int index) {
     if (event.kind == CONFIRM && index < options.port_count) {
       confirm(&publishers[index], &event, now);
     }
-    if (event.published_at != 0) {
+    if (event.published_at != 0 && event.number >= options.backlog.first) {
       record(&deliveries, now - (int64_t)event.published_at);
     }
-    received += event.kind == DELIVERY && options.target.has_ledger ? settle_delivery(client_at(index), &event) : event.count;
+    received += event.kind == DELIVERY && options.target.has_ledger ? settle_delivery(client_at(index), &event, now) : event.count;
   }
 }
 
@@ -275,7 +279,8 @@ static void run_until(int64_t deadline) {
       polled[i] = (struct pollfd){.fd = wire->socket, .events = wire_send(wire) ? POLLIN : POLLIN | POLLOUT};
     }
     int64_t wake_at = can_publish() && next_publish_at() < deadline ? next_publish_at() : deadline;
-    int64_t wait_us = wake_at - now_us();
+    int64_t job_end = next_job_end();
+    int64_t wait_us = (job_end < wake_at ? job_end : wake_at) - now_us();
     struct timespec timeout = {0};
     if (wait_us > 0) {
       timeout = (struct timespec){.tv_sec = wait_us / SECOND_US, .tv_nsec = wait_us % SECOND_US * 1000};
@@ -287,6 +292,7 @@ static void run_until(int64_t deadline) {
         handle_events(i);
       }
     }
+    received += finish_jobs(now_us());
   }
 }
 
@@ -332,6 +338,13 @@ static void add_port(uint16_t port) {
   options.ports[options.port_count++] = port;
 }
 
+static void add_job_time(int64_t us) {
+  if (options.backlog.job_times == MOST_JOB_TIMES) {
+    fail("too many times of jobs: expected at most %d", MOST_JOB_TIMES);
+  }
+  options.backlog.job_us[options.backlog.job_times++] = us;
+}
+
 static const Protocol *parse_protocol(void) {
   const Protocol *known[] = {&AMQP, &MQTT, &NATS, &STREAM};
   for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
@@ -353,9 +366,9 @@ static int parse_word(int option, const char *const *known, const char *expected
 
 static void parse_options(int count, char **words) {
   const double day_s = 86400, most_messages = 1e15;
-  static const char *const marks[] = {"none", "delay", "expiration", "priority", "group", "key", NULL};
+  static const char *const marks[] = {"none", "delay", "expiration", "priority", "group", "key", "tenant", NULL};
   static const char *const outcomes[] = {"ack", "requeue", "reject", "hold", NULL};
-  for (int option; (option = getopt(count, words, "p:u:z:w:x:y:s:c:q:r:m:Q:P:A:C:D:L:M:N:T:O:K:nedaF")) != -1;) {
+  for (int option; (option = getopt(count, words, "p:u:z:w:x:y:s:c:q:r:m:Q:P:A:C:D:L:M:N:T:O:K:B:J:f:nedaF")) != -1;) {
     switch (option) {
       case 'p': add_port((uint16_t)parse_number(option, 1, UINT16_MAX)); break;
       case 'Q': options.queues = (int)parse_number(option, 1, MOST_QUEUES); break;
@@ -379,11 +392,14 @@ static void parse_options(int count, char **words) {
       case 'r': options.rate = parse_number(option, 1, SECOND_US); break;
       case 'n': options.is_reconnecting = true; break;
       case 'L': options.backlog.path = optarg; break;
-      case 'M': options.backlog.mark = (Mark)parse_word(option, marks, "delay, expiration, priority, group or key"); break;
+      case 'M': options.backlog.mark = (Mark)parse_word(option, marks, "delay, expiration, priority, group, key or tenant"); break;
       case 'N': options.backlog.range = (uint64_t)parse_number(option, 1, most_messages); break;
       case 'T': options.backlog.due_at = (int64_t)parse_number(option, 0, most_messages); break;
       case 'O': options.backlog.outcome = (Outcome)parse_word(option, outcomes, "ack, requeue, reject or hold"); break;
       case 'K': options.backlog.kept = (uint64_t)parse_number(option, 0, MOST_KEPT); break;
+      case 'B': options.backlog.block = (uint64_t)parse_number(option, 1, most_messages); break;
+      case 'J': add_job_time((int64_t)parse_number(option, 0, day_s * SECOND_US)); break;
+      case 'f': options.backlog.first = (uint64_t)parse_number(option, 0, most_messages); break;
       default: fail("%s", USAGE);
     }
   }
@@ -392,14 +408,18 @@ static void parse_options(int count, char **words) {
   }
   options.target.has_ledger = options.backlog.path != NULL;
   options.backlog.expected = options.most_received;
-  bool needs_ledger = options.backlog.mark != NO_MARK || options.backlog.outcome != ACK;
+  bool needs_ledger = options.backlog.mark != NO_MARK || options.backlog.outcome != ACK || options.backlog.first > 0;
   if (options.target.has_ledger ? options.protocol != &AMQP || options.size < TIME_BYTES + NUMBER_BYTES : needs_ledger) {
-    fail("-M and -O need -L, and -L needs AMQP and bodies of at least %d bytes", TIME_BYTES + NUMBER_BYTES);
+    fail("-M, -O and -f need -L, and -L needs AMQP and bodies of at least %d bytes", TIME_BYTES + NUMBER_BYTES);
+  }
+  if (options.backlog.job_times > 0 && (options.backlog.mark != TENANT || options.backlog.range != (uint64_t)options.backlog.job_times)) {
+    fail("-J needs -M tenant, and a time for each tenant: expected %" PRIu64 ", got %d", options.backlog.range, options.backlog.job_times);
   }
   if (options.queues > 1) {
     options.target.is_declared = true;
     options.consumers = options.consumers > 0 ? options.port_count : 0;
   }
+  options.backlog.consumers = options.consumers;
   if (options.most_ahead == 0 && copies() > 1) {
     options.most_ahead = MOST_AHEAD;
   }
@@ -460,12 +480,14 @@ int main(int count, char **words) {
   confirms.count = deliveries.count = 0;
   uint64_t received_before = received;
   int64_t began = now_us();
+  begin_ledger_window(began);
   int64_t cpu_before = read_us(CLOCK_PROCESS_CPUTIME_ID);
   run_for(options.window_s);
   if (options.is_measured_to_end) {
     await_all_messages();
   }
-  double seconds = (double)(now_us() - began) / SECOND_US;
+  int64_t ended = now_us();
+  double seconds = (double)(ended - began) / SECOND_US;
   double cpu_s = (double)(read_us(CLOCK_PROCESS_CPUTIME_ID) - cpu_before) / SECOND_US;
   announce("end");
 
@@ -474,7 +496,7 @@ int main(int count, char **words) {
   print_percentiles("confirm", &confirms);
   print_percentiles("consumer", &deliveries);
   if (options.target.has_ledger) {
-    print_ledger();
+    print_ledger(ended);
   }
   puts("}");
   if (options.is_draining) {

@@ -9,7 +9,7 @@
 enum { TIME_BYTES = 8, NUMBER_BYTES = 8 };
 
 /* What decides the order of a backlog, and what a consumer does with a message. Only AMQP has these. */
-typedef enum { NO_MARK, DELAY, EXPIRATION, PRIORITY, GROUP, KEY } Mark;
+typedef enum { NO_MARK, DELAY, EXPIRATION, PRIORITY, GROUP, KEY, TENANT } Mark;
 typedef enum { ACK, REQUEUE, REJECT, HOLD } Outcome;
 
 typedef struct {
@@ -34,7 +34,7 @@ typedef struct {
   union {
     struct {
       uint64_t delivery_tag, body_left, published_at, number;
-      bool is_body_start;
+      bool is_body_start, is_redelivered;
     } amqp;
     struct {
       bool is_resumed;
@@ -56,6 +56,7 @@ typedef struct {
   uint64_t count, published_at;
   /* With a ledger, a DELIVERY also has the number in its body, and is not acked yet. */
   uint64_t tag;
+  bool is_redelivered;
 } Event;
 
 typedef struct {
