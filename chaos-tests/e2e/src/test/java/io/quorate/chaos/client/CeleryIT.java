@@ -9,6 +9,8 @@ import io.quorate.chaos.cluster.Repository;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -66,6 +68,32 @@ class CeleryIT {
     assertThat(result.out().trim())
         .as(result.output())
         .isEqualTo("200 of 200 short jobs have finished");
+  }
+
+  /** The example of the manual. Its picture is left in the build directory. */
+  @Test
+  void smallCustomersOvertakeALargeOneOnlyWithThePolicy(Cluster cluster) {
+    Path picture = Repository.module().resolve("e2e/target/tenants.svg");
+    Command.Result result =
+        PythonClient.require("celery")
+            .script(
+                Repository.root().resolve("examples/fair_turns.py"),
+                cluster.amqpUri(2),
+                cluster.apiUri(2),
+                picture.toString())
+            .withTimeout(Duration.ofMinutes(5))
+            .runSuccessfully();
+    System.out.print(result.out());
+
+    assertThat(numberIn(result, "Without the policy.* place (\\d+) of 420")).isGreaterThan(390);
+    assertThat(numberIn(result, "With the policy.* and (\\d+) other jobs")).isLessThan(20);
+    assertThat(picture).content().contains("Without the policy", "With the policy");
+  }
+
+  private static int numberIn(Command.Result result, String pattern) {
+    Matcher found = Pattern.compile(pattern).matcher(result.out());
+    assertThat(found.find()).as(result.output()).isTrue();
+    return Integer.parseInt(found.group(1));
   }
 
   @Test
