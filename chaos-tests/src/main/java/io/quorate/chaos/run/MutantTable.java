@@ -21,7 +21,8 @@ final class MutantTable {
       List.of(
           new Line("flag-dropped", Workloads.QUEUE, "none", 12),
           new Line("unsafe-flush", Workloads.SLOW_CONSUMERS, "power-all", 60),
-          new Line("vote-forgotten", Workloads.QUEUE, "kill-all", 60));
+          new Line("vote-forgotten", Workloads.QUEUE, "kill-all", 60),
+          new Line("caps-forgotten", Workloads.TENANTS, "kill-leader,transfer-leaders", 12));
 
   private MutantTable() {}
 
@@ -46,7 +47,7 @@ final class MutantTable {
       }
       if (plans.size() == before) {
         throw new IllegalArgumentException(
-            "no mutant '%s'; expected control, all or one of %s. Defects of queues are mutations of the simulation"
+            "no mutant '%s'; expected control, all or one of %s. Other defects of queues are mutations of the simulation"
                 .formatted(name, LINES.stream().map(Line::mutant).toList()));
       }
     }

@@ -86,8 +86,8 @@ class MainTest {
     assertThat(plans("--mutants flag-dropped,control-flag-dropped"))
         .map(RunPlan::mutant)
         .containsExactly("flag-dropped", "");
-    assertThat(plans("--mutants control")).map(RunPlan::mutant).containsExactly("", "", "");
-    assertThat(plans("--mutants all")).hasSize(6);
+    assertThat(plans("--mutants control")).map(RunPlan::mutant).containsExactly("", "", "", "");
+    assertThat(plans("--mutants all")).hasSize(8);
   }
 
   @ParameterizedTest

@@ -11,8 +11,8 @@ import net.bytebuddy.asm.AsmVisitorWrapper;
 import net.bytebuddy.implementation.bytecode.assign.Assigner;
 
 /**
- * Defects that a node can be given. All change classes whose names stay: generated ones, and those
- * of Ratis. Defects of queues are mutations of the simulation in {@code raft-queue}.
+ * Defects that a node can be given. Most change classes whose names stay: generated ones, and those
+ * of Ratis. Most defects of queues are mutations of the simulation in {@code raft-queue}.
  */
 enum Mutant {
   FLAG_DROPPED(
@@ -45,7 +45,12 @@ enum Mutant {
   TRASH_KEPT(
       "the trash seems to take no space, so it stays through a disk alarm",
       "io.quorate.log.v1.TrashSummary",
-      Advice.to(ReturnZero.class).on(named("getDiskBytes")));
+      Advice.to(ReturnZero.class).on(named("getDiskBytes"))),
+
+  CAPS_FORGOTTEN(
+      "a new leader counts towards the cap of a tenant only what it has delivered itself",
+      "io.quorate.raftqueue.queue.leader.messages.QueueLanes",
+      Advice.to(SkipUnlessDelivered.class).on(named("onTaken")));
 
   final String defect;
 
@@ -103,6 +108,14 @@ enum Mutant {
     @Advice.OnMethodExit
     static void exit(@Advice.Return(readOnly = false) String producer) {
       producer = Long.toHexString(System.nanoTime());
+    }
+  }
+
+  /** The method does nothing unless a delivery calls it. */
+  static final class SkipUnlessDelivered {
+    @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
+    static boolean enter() {
+      return !Thread.currentThread().getStackTrace()[2].getMethodName().equals("onDelivered");
     }
   }
 
