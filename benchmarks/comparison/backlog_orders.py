@@ -11,7 +11,17 @@ from contextlib import ExitStack, contextmanager
 from . import amqp, generator
 from .brokers import await_condition
 from .processes import Failure, run_program
-from .stock import BODY_BYTES, PREFETCH, Cost, Counts, Rig, Stock, add_options, judge, start_rig
+from .stock import (
+    BODY_BYTES,
+    PREFETCH,
+    Cost,
+    Counts,
+    Rig,
+    Stock,
+    add_options,
+    judge,
+    start_rig,
+)
 
 ROWS = (
     "peeks", "single-peeks", "repairs", "greedy", "requeues", "priorities", "groups", "last-values", "retries", "delays", "expiry",
