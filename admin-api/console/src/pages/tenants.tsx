@@ -1,10 +1,10 @@
 import { useState } from 'preact/hooks'
-import { ApiError, type Schema, useRead } from '../data/api'
+import { ApiError, type Item, useRead } from '../data/api'
 import { count, duration, plural } from '../format'
 import { Badge, Problem, Section, Table } from '../ui'
 import { messagesLink } from './messages/selector'
 
-type Tenant = Schema<'Tenant'>
+type Tenant = Item<'ListTenantsResponse', 'tenants'>
 
 function Name({ vhost, queue, tenant: { name, without_key, selector } }: { vhost: string; queue: string; tenant: Tenant }) {
   const text = name ? <bdi>{name}</bdi> : <i>{name === '' ? 'empty name' : without_key ? 'without key' : 'name unknown'}</i>
