@@ -179,6 +179,17 @@ class CompatibilityTest {
               "x-max-delivery-rate",
               List.of(1, 1L, 0.5, "0.5", "10/m"),
               Arrays.asList(0, -1, Double.NaN, "0/s", "10/d", true, null)),
+          entry("x-max-unacked", ONES, NO_SIZES),
+          entry(
+              "x-tenant-key",
+              List.of("routing-key", "header:customer"),
+              Arrays.asList("customer", "header:", "header: customer", 1, null)),
+          entry("x-tenant-max-unacked", ONES, NO_SIZES),
+          entry("x-tenant-max-length", ONES, NO_SIZES),
+          entry(
+              "x-tenant-max-delivery-rate",
+              List.of(1, "10/m"),
+              Arrays.asList(0, "10/d", true, null)),
           entry("x-message-deduplication", List.of(true, false), Arrays.asList(1, "true", null)),
           entry("x-deduplication-header", List.of("some"), NO_NAMES),
           entry("x-cache-size", ONES, Arrays.asList(0, 1_000_001, "1", 1.0, null)),

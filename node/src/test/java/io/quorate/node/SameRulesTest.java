@@ -65,6 +65,7 @@ class SameRulesTest {
               "headers: a key with nested octets",
               Set.of(Way.AMQP_0_9_1),
               Case::nestedBinaryKeyCountsOnce),
+          new Rule("headers: tenant", ALL, Case::tenantsTakeTurns),
           new Rule("headers: cancellation", ALL, Case::delayedMessageIsCancelled),
           new Rule("limits: quota", ALL, Case::quotaRefuses),
           new Rule("pause", PROTOCOLS, Case::pausedQueueDeliversAfterItsResume),
@@ -310,6 +311,15 @@ class SameRulesTest {
       way.publish(guest, TOPIC, key, "twice", Map.of("x-deduplication-header", "7"));
       Way.AMQP_0_9_1.publish(guest, TOPIC, key, "thrice", Map.of("x-deduplication-header", 7));
       assertQueueHas("once");
+    }
+
+    void tenantsTakeTurns() throws Exception {
+      declare(Map.of("x-tenant-key", "header:x-customer"));
+      way.publish(guest, TOPIC, key, "first of 7", Map.of("x-customer", 7L));
+      Way.AMQP_0_9_1.publish(guest, TOPIC, key, "second of 7", Map.of("x-customer", "7"));
+      way.publish(guest, TOPIC, key, "of nobody", Map.of());
+      way.publish(guest, TOPIC, key, "of 8", Map.of("x-customer", "8"));
+      assertQueueHas("first of 7", "of nobody", "of 8", "second of 7");
     }
 
     void longNumberCountsOnce() throws Exception {

@@ -52,6 +52,33 @@ class UnusedSettingsTest extends ThreeNodeFixture {
   }
 
   @Test
+  void theKeysOfTenantsSayWhatTheyLack() throws Exception {
+    assertThat(
+            unusedOf(
+                Map.of(
+                    "x-tenant-key", "routing-key", "x-tenant-max-unacked", 2, "x-max-unacked", 9)))
+        .isEmpty();
+    assertThat(unusedOf(Map.of("x-tenant-max-length", 5)))
+        .containsExactly("x-tenant-max-length: the queue has no valid tenant-key");
+    assertThat(
+            unusedOf(
+                Map.of(
+                    "x-tenant-key", "routing-key", "x-tenant-max-unacked", 9, "x-max-unacked", 2)))
+        .containsExactly("x-tenant-max-unacked: max-unacked is lower");
+    setPolicy("turns ^declared$ tenant-key=header:customer");
+    try {
+      assertThat(unusedOf(Map.of("x-message-groups", true)))
+          .containsExactly(
+              "tenant-key of turns: the queue has message groups, which take turns in place of tenants");
+      assertThat(unusedOf(Map.of("x-last-value", true)))
+          .containsExactly(
+              "tenant-key of turns: a queue that keeps only last values has no tenants");
+    } finally {
+      api.succeed("DELETE", "policies/%2F/turns", "");
+    }
+  }
+
+  @Test
   void settingsThatWorkTogetherAreNotListed() throws Exception {
     assertThat(
             unusedOf(

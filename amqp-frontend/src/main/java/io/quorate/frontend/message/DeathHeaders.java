@@ -40,6 +40,11 @@ public final class DeathHeaders implements DeadLetterFormat {
   }
 
   @Override
+  public @Nullable Object header(Message message, String name) {
+    return BasicFormat.header(message, name);
+  }
+
+  @Override
   public Letter format(Message dead, Death death) {
     if (MqttFormat.isWill(dead)) {
       return published(arrivals.stamp(MqttFormat.publishWill(dead, death.timeMs())));

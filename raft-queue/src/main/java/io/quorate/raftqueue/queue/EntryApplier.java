@@ -87,6 +87,7 @@ final class EntryApplier {
         QueueState queue = state.reach(operation.getDeliveryWatermark().getQueueId());
         if (queue != null) {
           queue.raiseDeliveryWatermark(operation.getDeliveryWatermark().getPosition());
+          messages.applyMarks(operation.getDeliveryWatermark());
           listener.of(queue).onDeliverableChanged(queue);
         }
       }

@@ -11,24 +11,40 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the memory for the groups, last values and delay keys of a shard's messages. It includes
- * what only a leader needs, because each replica can become one. It is no part of the replicated
- * state.
+ * Counts the memory for the tenants, groups, last values and delay keys of a shard's messages. It
+ * includes what only a leader needs, because each replica can become one. It is no part of the
+ * replicated state.
  */
 public final class KeyedMessages {
-  /** A group or a delay key has a column, and a place in a list or a filter. */
+  /** A tenant, a group or a delay key has a column, and a place in a list or a filter. */
   public static final int KEY_BYTES = 16;
 
   /** A last value has a column, and an entry in a map of the leader. */
   public static final int LAST_VALUE_BYTES = 128;
+
+  /** Each different tenant has a count, and a lane at the leader. */
+  public static final int TENANT_BYTES = 272;
 
   private static final class Count {
     long keys;
     long delayKeys;
     boolean hasLastValues;
 
+    /** Without letters, which wait for no consumer. Null until a message has a tenant. */
+    @Nullable KeyCounts tenants;
+
+    KeyCounts tenants() {
+      if (tenants == null) {
+        tenants = new KeyCounts();
+      }
+      return tenants;
+    }
+
     long bytes() {
-      return keys * (hasLastValues ? LAST_VALUE_BYTES : KEY_BYTES) + delayKeys * KEY_BYTES;
+      long ofTenants = tenants == null ? 0 : bytesOf(tenants);
+      return keys * (hasLastValues ? LAST_VALUE_BYTES : KEY_BYTES)
+          + delayKeys * KEY_BYTES
+          + ofTenants;
     }
   }
 
@@ -44,9 +60,19 @@ public final class KeyedMessages {
     return bytes;
   }
 
+  public static long bytesOf(KeyCounts tenants) {
+    return tenants.total() * KEY_BYTES + (long) tenants.size() * TENANT_BYTES;
+  }
+
   long bytesOf(long queueId) {
     Count count = counts.get(queueId);
     return count == null ? 0 : count.bytes();
+  }
+
+  /** The messages of each tenant of a queue, without letters; null if none has a tenant. */
+  public @Nullable KeyCounts tenantsOf(long queueId) {
+    Count count = counts.get(queueId);
+    return count == null ? null : count.tenants;
   }
 
   /**
@@ -80,12 +106,32 @@ public final class KeyedMessages {
     }
   }
 
+  void onBecomingLetter(QueueState queue, long position) {
+    if (!counts.isEmpty()) {
+      countTenant(queue, position, -1);
+    }
+  }
+
+  private void countTenant(QueueState queue, long position, int sign) {
+    long tenant = queue.messages().value(Column.TENANT, position);
+    if (tenant != 0 && !queue.isDeadLetter(position)) {
+      Count count = beginChange(queue.id());
+      if (sign > 0) {
+        count.tenants().add(tenant);
+      } else {
+        count.tenants().remove(tenant);
+      }
+      endChange(queue.id(), count);
+    }
+  }
+
   private void count(QueueState queue, long position, int sign) {
     QueueMessages messages = queue.messages();
     add(
         queue.id(),
         messages.value(Column.KEY, position) == 0 ? 0 : sign,
         messages.value(Column.DELAY_KEY, position) == 0 ? 0 : sign);
+    countTenant(queue, position, sign);
   }
 
   /** Many messages have come or gone at once. */
@@ -95,6 +141,16 @@ public final class KeyedMessages {
         queue.id(),
         countValues(queue.messages(), Column.KEY),
         countValues(queue.messages(), Column.DELAY_KEY));
+    for (long chunk : queue.messages().chunksWith(Column.TENANT)) {
+      Count count = beginChange(queue.id());
+      queue
+          .messages()
+          .forEachValue(
+              chunk,
+              Column.TENANT,
+              (position, tenant) -> count.tenants().add(queue.isDeadLetter(position) ? 0 : tenant));
+      endChange(queue.id(), count);
+    }
   }
 
   private static long countValues(QueueMessages messages, Column column) {
@@ -109,6 +165,13 @@ public final class KeyedMessages {
     if (keys == 0 && delayKeys == 0) {
       return;
     }
+    Count count = beginChange(queueId);
+    count.keys += keys;
+    count.delayKeys += delayKeys;
+    endChange(queueId, count);
+  }
+
+  private Count beginChange(long queueId) {
     Count count = counts.get(queueId);
     if (count == null) {
       count = new Count();
@@ -116,8 +179,10 @@ public final class KeyedMessages {
       unclassified.add(queueId);
     }
     bytes -= count.bytes();
-    count.keys += keys;
-    count.delayKeys += delayKeys;
+    return count;
+  }
+
+  private void endChange(long queueId, Count count) {
     bytes += count.bytes();
     if (count.bytes() == 0) {
       forget(queueId);

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.queue;
 import io.quorate.log.v1.CloseQueue;
 import io.quorate.log.v1.ContinueCancellations;
 import io.quorate.log.v1.DeliveredMessages;
+import io.quorate.log.v1.DeliveryWatermark;
 import io.quorate.log.v1.Disposal;
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.EndTtl;
@@ -142,10 +143,12 @@ final class MessageApplier {
         setValue(queue, Column.READY_AT, position, placement.getReadyAtMs());
         setValue(queue, Column.PRIORITY, position, placement.getPriority());
         setValue(queue, Column.KEY, position, placement.getGroup());
+        setValue(queue, Column.TENANT, position, placement.getTenant());
+        setValue(queue, Column.DELIVERY_MARK, position, placement.getDeliveryMark());
         if (enqueue.hasKeys()) {
           addKeys(queue, position, enqueue, placement);
         }
-        if (enqueue.hasKeys() || placement.getGroup() != 0) {
+        if (enqueue.hasKeys() || placement.getGroup() != 0 || placement.getTenant() != 0) {
           state.keyedMessages().onAdded(queue, position);
         }
       }
@@ -263,6 +266,16 @@ final class MessageApplier {
     setValue(queue, Column.REPLACED, position, enqueue.getKeys().getIsOldValue() ? -1 : 0);
     if (placement.getReadyAtMs() != 0 && enqueue.getKeys().getDelayKey() != 0) {
       queue.setDelayKey(position, enqueue.getKeys().getDelayKey());
+    }
+  }
+
+  void applyMarks(DeliveryWatermark marks) {
+    QueueState queue = reachMessages(marks.getQueueId());
+    for (int i = 0; queue != null && i < marks.getMarkedPositionsCount(); i++) {
+      long position = marks.getMarkedPositions(i);
+      if (queue.messages().has(position)) {
+        setValue(queue, Column.DELIVERY_MARK, position, marks.getMark());
+      }
     }
   }
 
@@ -385,6 +398,7 @@ final class MessageApplier {
         if (drop.getDeadLetter()) {
           state.records().onRemoving(queue, position, exit.item(), true);
           addFeedback(queue, position, drop.getFeedback());
+          state.keyedMessages().onBecomingLetter(queue, position);
           queue.makeLetter(position, drop.getReason(), state.lettersAbove());
           if (isWithoutAck) {
             queue.markWithoutAck(position);

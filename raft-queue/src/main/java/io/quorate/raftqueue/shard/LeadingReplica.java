@@ -287,6 +287,11 @@ final class LeadingReplica implements LeaderContext {
   }
 
   @Override
+  public @Nullable Object header(Message message, String name) {
+    return services.header(message, name);
+  }
+
+  @Override
   public void send(int target, Operation operation, Consumer<Boolean> done) {
     services.send(target, operation, whileLeading(done));
   }

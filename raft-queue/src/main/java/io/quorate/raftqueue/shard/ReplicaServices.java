@@ -65,6 +65,11 @@ public interface ReplicaServices {
    */
   void forward(DeadLetter letter, Consumer<DeadLetter.Fate> done);
 
+  /** As {@link io.quorate.raftqueue.api.message.DeadLetterFormat#header}. */
+  default @Nullable Object header(Message message, String name) {
+    return null;
+  }
+
   /** As {@link io.quorate.raftqueue.queue.leader.context.LeaderContext#isInRing}. */
   default boolean isInRing(Message letter, long sourceId, long targetId) {
     return false;

@@ -258,7 +258,9 @@ final class BatchMaker {
                       .setExpiresAtMs(position * 1_000)
                       .setReadyAtMs(position % 5 * 100)
                       .setPriority((int) position % 3 - 1)
-                      .setGroup(position % 4));
+                      .setGroup(position % 4)
+                      .setTenant((position + id) % 3)
+                      .setDeliveryMark(position % 2));
         }
         if (position % 2 == 0) {
           enqueue.setProducer(producer(position, position % 4));
@@ -374,7 +376,11 @@ final class BatchMaker {
                   .setRequest(request(position)));
       case WATERMARK ->
           operation.setDeliveryWatermark(
-              DeliveryWatermark.newBuilder().setQueueId(queue).setPosition(position));
+              DeliveryWatermark.newBuilder()
+                  .setQueueId(queue)
+                  .setPosition(position)
+                  .addAllMarkedPositions(positions)
+                  .setMark(position + 1));
       case PAUSE ->
           operation.setSetPaused(
               SetPaused.newBuilder().setQueueId(queue).setPaused(position % 2 == 1));

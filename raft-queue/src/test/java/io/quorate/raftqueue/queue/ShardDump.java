@@ -15,8 +15,10 @@ import io.quorate.raftqueue.queue.storage.QueuedMessage;
 import io.quorate.raftqueue.queue.storage.StoredMessages;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -65,8 +67,7 @@ public record ShardDump(
   public static ShardDump of(ShardState state) {
     assertThat(state.keyedMessages().bytes())
         .as("the count of keys, which is kept beside the state")
-        .isEqualTo(
-            KeyedMessages.KEY_BYTES * state.queues().stream().mapToLong(ShardDump::keysOf).sum());
+        .isEqualTo(state.queues().stream().mapToLong(ShardDump::keyBytesOf).sum());
     SortedMap<Integer, SessionDump> sessions = new TreeMap<>();
     for (SessionRecord session : state.captureSessions()) {
       sessions.put(
@@ -110,13 +111,18 @@ public record ShardDump(
         sessions, queues, state.store().bytes(), state.ledger().toRecord(), state.digest());
   }
 
-  private static long keysOf(QueueState queue) {
+  private static long keyBytesOf(QueueState queue) {
+    Set<Long> tenants = new HashSet<>();
     long keys = 0;
     QueueMessages messages = queue.messages();
     for (long at = messages.firstFrom(0); at >= 0; at = messages.firstFrom(at + 1)) {
       keys += messages.value(Column.KEY, at) == 0 ? 0 : 1;
       keys += messages.value(Column.DELAY_KEY, at) == 0 ? 0 : 1;
+      if (messages.value(Column.TENANT, at) != 0 && !messages.isDeadLetter(at)) {
+        keys++;
+        tenants.add(messages.value(Column.TENANT, at));
+      }
     }
-    return keys;
+    return KeyedMessages.KEY_BYTES * keys + (long) KeyedMessages.TENANT_BYTES * tenants.size();
   }
 }

@@ -477,6 +477,14 @@ final class ShardModel {
         if (queue != null) {
           queue.watermark =
               Math.max(queue.watermark, operation.getDeliveryWatermark().getPosition());
+          for (QueuedMessage m : queue.messages) {
+            if (operation.getDeliveryWatermark().getMarkedPositionsList().contains(m.position)) {
+              m.placement =
+                  m.placement.toBuilder()
+                      .setDeliveryMark(operation.getDeliveryWatermark().getMark())
+                      .build();
+            }
+          }
         }
       }
       case SET_HAD_CONSUMER -> {
@@ -913,7 +921,9 @@ final class ShardModel {
         message.retryFrom,
         message.isReplaced ? 1L : 0L,
         message.interruptions,
-        0L); // these entries set no limits, so none is new
+        0L, // these entries set no limits, so none is new
+        message.placement.getTenant(),
+        message.placement.getDeliveryMark());
   }
 
   private static long digest(long queue, String producer, long epoch, Set<Long> numbers) {

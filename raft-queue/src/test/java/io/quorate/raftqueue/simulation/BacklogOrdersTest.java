@@ -65,6 +65,8 @@ class BacklogOrdersTest implements SteppedShard.Disk {
     REQUEUES,
     MANY_GROUPS,
     LONG_GROUPS,
+    MIXED_TENANTS,
+    TENANTS_IN_BLOCKS,
     LAST_VALUES,
     PEEKS,
     REPAIRS
@@ -190,6 +192,7 @@ class BacklogOrdersTest implements SteppedShard.Disk {
           case PRIORITIES -> Map.of("x-max-priority", 9);
           case EXPIRY -> Map.of("x-dead-letter-exchange", "dead");
           case MANY_GROUPS, LONG_GROUPS -> Map.of("x-message-groups", true);
+          case MIXED_TENANTS, TENANTS_IN_BLOCKS -> Map.of("x-tenant-key", "routing-key");
           case LAST_VALUES -> Map.of("x-last-value", true);
           default -> Map.of();
         });
@@ -219,7 +222,11 @@ class BacklogOrdersTest implements SteppedShard.Disk {
     Enqueue.Builder enqueue = Enqueue.newBuilder().addQueueIds(1);
     enqueue
         .getMessageBuilder()
-        .setRoutingKey("key " + random.nextInt(MESSAGES / 3))
+        .setRoutingKey(
+            "key "
+                + (order == Order.TENANTS_IN_BLOCKS
+                    ? position / 100
+                    : random.nextInt(MESSAGES / 3)))
         .setBody(ByteString.copyFromUtf8(body));
     return switch (order) {
       case PRIORITIES -> enqueue.setPriority(random.nextInt(10));

@@ -50,6 +50,7 @@ final class ClientChecker {
           outcome != Outcome.REJECTED
               || mayBeTooLarge
               || sim.hasQuota()
+              || queues.stream().anyMatch(q -> TenantChecker.capsLength(sim.queueSettings(q)))
               || queues.stream()
                   .anyMatch(q -> sim.queueSettings(q).overflow() != Overflow.DROP_HEAD),
           "",
@@ -92,6 +93,7 @@ final class ClientChecker {
         && !message.payload.startsWith("dead/")
         && !SimTransaction.isResult(message.payload)
         && sim.queueSettings(queue).maxPriority() == 0
+        && sim.queueSettings(queue).tenants() == null
         && !sim.queueSettings(queue).messageGroups()) {
       firstReceived.check(receiver.toString(), message.payload, tag);
     }

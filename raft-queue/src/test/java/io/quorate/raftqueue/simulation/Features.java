@@ -60,22 +60,26 @@ record Features(
    */
   static final int FIRST_WITH_MANY_TAKEOVERS = 2_000_000;
 
+  /** From this seed on, the queues have the rules of {@link TenantChecker}. */
+  static final int FIRST_WITH_TENANTS = 3_000_000;
+
   /** Of all copies of one message, which the checks compare one by one. */
   private static final int MAX_FAN_OUT_BYTES = 48 << 20;
 
   /** A cluster stays at a lower level during a rolling upgrade, so each served level has seeds. */
   private static int levelOf(long seed) {
-    return seed % 7 <= 2 ? Release.LEVEL_4 : Release.THIS.maxLevel();
+    return seed % 7 <= 2 && seed < FIRST_WITH_TENANTS ? Release.LEVEL_4 : Release.THIS.maxLevel();
   }
 
   static Features draw(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     boolean hasExtras = random.nextInt(10) > 0; // the other runs have only what plain queues do
+    boolean hasTenants = seed >= FIRST_WITH_TENANTS;
     boolean deadLetters = random.nextInt(3) == 0;
     int fanOut = random.nextInt(6) == 0 ? anyScale(random, MAX_FAN_OUT) : 0;
     return new Features(
         levelOf(seed), // not drawn, as below
-        random.nextBoolean() ? random.nextInt(100) : -1,
+        random.nextBoolean() || hasTenants ? random.nextInt(100) : -1,
         deadLetters,
         hasExtras && deadLetters && seed % 3 == 0, // not drawn, as below
         hasExtras && deadLetters && random.nextBoolean(),
@@ -105,8 +109,8 @@ record Features(
         random.nextInt(4) == 0,
         hasExtras && random.nextInt(4) == 0,
         hasExtras && random.nextInt(3) == 0,
-        hasExtras && seed % 6 == 1,
-        hasExtras && seed % 7 > 4);
+        hasExtras && seed % 6 == 1 && !hasTenants,
+        hasExtras && seed % 7 > 4 && !hasTenants);
   }
 
   /** Only where no other check needs each message to be accepted. */

@@ -22,6 +22,7 @@ final class LeaderChecker {
   private final Map<String, Receiver> gets = new HashMap<>();
   private final Set<Long> autoAckQueues = new HashSet<>();
   private final Map<String, Long> startIndex = new HashMap<>();
+  final TenantChecker tenants;
   private String epoch = "";
   private Set<Integer> expectedFrontends = Set.of();
   private long leadingSince;
@@ -32,6 +33,7 @@ final class LeaderChecker {
     this.sim = sim;
     this.messages = messages;
     this.presence = presence;
+    this.tenants = new TenantChecker(sim, messages, presence);
   }
 
   /** The latest leadership. */
@@ -234,6 +236,11 @@ final class LeaderChecker {
     }
     if (sender.equals(epoch) && !receiver.autoAck()) { // else it was decided earlier
       checkNoRetryIsOvertaken(message);
+      long graceUs = Simulation.SETTINGS.millis(ShardSettings.RECONNECT_GRACE) * 900L;
+      tenants.onSent(message, epoch, sim.time().now() - leadingSince < graceUs);
+    }
+    if (first && sender.equals(epoch)) {
+      tenants.onFirstSent(message, to);
     }
     sim.check(first || redelivered, tag, "delivered again without the flag redelivered");
     sim.check(

@@ -96,7 +96,8 @@ final class LinkMutator {
       case FLAG_DROPPED -> changeDeliveries(message, Delivery.Builder::clearRedelivered);
       case COUNT_DROPPED -> changeDeliveries(message, Delivery.Builder::clearDeliveryCount);
       case BODY_CHANGED -> changeDeliveries(message, this::changeBody);
-      case DELIVERIES_REVERSED -> changeLists(to, message, (consumer, list) -> reversed(list));
+      case DELIVERIES_REVERSED, TENANT_REVERSED ->
+          changeLists(to, message, (consumer, list) -> reversed(list));
       case DELIVERY_LOST -> changeLists(to, message, (consumer, list) -> loseOne(list));
       case DELIVERED_TO_TWO -> changeLists(to, message, this::deliverToSecond);
       case AUTO_ACK_TWICE -> changeLists(to, message, this::repeatAutoAcked);

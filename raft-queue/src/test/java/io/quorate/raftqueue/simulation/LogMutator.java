@@ -154,6 +154,14 @@ final class LogMutator {
                   operation.getDeliveryWatermarkBuilder().setPosition(0);
                 }
               });
+      case MARKS_NOT_REPLICATED ->
+          change(
+              entry,
+              (session, operation) -> {
+                if (operation.hasDeliveryWatermark()) {
+                  operation.getDeliveryWatermarkBuilder().clearMarkedPositions();
+                }
+              });
       case CLOCK_IN_APPLY ->
           parse(entry).toBuilder().setTimeMs(parse(entry).getTimeMs() + node).build().toByteArray();
       case REPLICA_DIVERGES -> node == 2 ? change(entry, this::loseEnqueue) : entry;

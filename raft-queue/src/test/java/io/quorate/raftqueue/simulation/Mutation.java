@@ -145,6 +145,19 @@ enum Mutation {
   /** A leader allows one more delivery than the limit of a policy. */
   ONE_DELIVERY_TOO_MANY("beyond the delivery limit", 6),
 
+  // ---- tenants: Simulation, SimProcess, LogMutator and LinkMutator
+
+  /** A new leader has no cap on unacknowledged messages until it knows all consumers. */
+  CAPS_FORGOTTEN_AT_FAILOVER("sent beyond a cap", Features.FIRST_WITH_TENANTS),
+  /** Leaders deliver the messages of a tenant as fast as they can. */
+  TENANT_RATE_IGNORED("sooner than its tenant's rate", Features.FIRST_WITH_TENANTS),
+  /** Leaders take any number of messages for a tenant. */
+  TENANT_LENGTH_IGNORED("waiting messages", Features.FIRST_WITH_TENANTS),
+  /** Followers do not know which single messages may have been delivered. */
+  MARKS_NOT_REPLICATED("delivered again without the flag", Features.FIRST_WITH_TENANTS),
+  /** The messages that a consumer is sent together are reversed. */
+  TENANT_REVERSED("of the same tenant", Features.FIRST_WITH_TENANTS),
+
   // ---- just outside the excuses of FeatureChecker: KeyMutator
   /** A key ends with a change of the policy, although the queue has the same settings again. */
   ANY_POLICY_ENDS_KEYS("has its key", 61),

@@ -220,6 +220,8 @@ final class Oracle implements ApplyListener, QueueListener {
     boolean first = messages.add(message);
     sim.check(first, tag, "%s is queued twice", payload);
     features.onEnqueued(message);
+    message.routingKey = queue.messages().get(position).message().getRoutingKey();
+    leaders.tenants.onEnqueued(message);
     sim.operator().onEnqueued(payload);
     if (SimTransaction.isResult(payload)) {
       long ofResult = SimTransaction.epoch(queue.messages().get(position).message());

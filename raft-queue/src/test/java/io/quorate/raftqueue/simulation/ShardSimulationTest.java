@@ -110,6 +110,15 @@ class ShardSimulationTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6, 7})
+  void allChecksPassWithTenants(int number) {
+    try (Simulation simulation =
+        new Simulation(Features.FIRST_WITH_TENANTS + number, Mutation.NONE, false)) {
+      simulation.run();
+    }
+  }
+
   /** Fails if anything follows the order of identity hashes, a real clock or another thread. */
   @Test
   void aSeedGivesOneTrace() {

@@ -26,7 +26,7 @@ import java.util.TreeSet;
 /** Pauses queues, and deletes and moves their messages, through all faults; with the checks. */
 final class SimOperator {
   /** The other checks expect no order and no group of a dead letter. */
-  private static final String COPY = "dead/moved/";
+  static final String COPY = "dead/moved/";
 
   private final Simulation sim;
   private final SimTime time;

@@ -32,6 +32,7 @@ import io.quorate.raftqueue.shard.PageBudget;
 import io.quorate.raftqueue.shard.ReplicaServices;
 import io.quorate.raftqueue.shard.ReplicaStreams;
 import io.quorate.raftqueue.shard.ShardReplica;
+import io.quorate.raftqueue.shard.ShardSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -78,6 +79,7 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   private long leaseEndUs;
 
   private @Nullable Long ledEpoch;
+  private boolean forgetsCaps;
   private long inFlightBytes;
   private long transactions;
   private long lastSend;
@@ -279,9 +281,21 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   @Override
   public void onLeading(int shard, long epoch) {
     ledEpoch = epoch;
+    if (sim.isMutated(Mutation.CAPS_FORGOTTEN_AT_FAILOVER)
+        && sim.oracle().leaders().deliveries() > 0) {
+      setForgetsCaps(true);
+      later(
+          Simulation.SETTINGS.millis(ShardSettings.RECONNECT_GRACE) * 1_000L,
+          () -> setForgetsCaps(false));
+    }
     sim.oracle().leaders().leading(this, epoch, member.done());
     directory.setLeader(shard, id(), epoch);
     List.copyOf(inbound).forEach(link -> link.notice(epoch, true));
+  }
+
+  private void setForgetsCaps(boolean forgets) {
+    forgetsCaps = forgets;
+    settingsVersion = new Object();
   }
 
   @Override
@@ -542,6 +556,9 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
   public QueueSettings settings(long queueId) {
     if (sim.streams().ids().contains(queueId)) {
       return sim.streams().settings(queueId);
+    }
+    if (forgetsCaps && TenantChecker.capsUnacked(sim.queueSettings(queueId))) {
+      return TenantChecker.WITHOUT_CAPS;
     }
     return defined.contains(queueId)
         ? sim.leaderSettings(queueId, knownPolicies)

@@ -470,7 +470,11 @@ final class Simulation implements AutoCloseable {
   }
 
   boolean hasManyTakeovers() {
-    return seed >= Features.FIRST_WITH_MANY_TAKEOVERS;
+    return seed >= Features.FIRST_WITH_MANY_TAKEOVERS && !hasTenants();
+  }
+
+  boolean hasTenants() {
+    return seed >= Features.FIRST_WITH_TENANTS;
   }
 
   /** Whether most consumers share a prefetch. It is not drawn, so other seeds stay as they are. */
@@ -510,6 +514,7 @@ final class Simulation implements AutoCloseable {
     // It is not drawn, so that the other seeds keep their runs.
     rules = rules.messageGroups() && seed % 5 == 3 ? GROUPS_WITH_PAUSES : rules;
     rules = features.keys() ? FeatureChecker.settings(id + seed / 6) : rules;
+    rules = hasTenants() ? TenantChecker.settings(id + features.firstRule()) : rules;
     rules = policies.isOn() ? policies.settings(id, knownPolicies) : rules;
     return deadLetters() ? withDeadLetters(rules, features.history() ? "history" : null) : rules;
   }
@@ -607,6 +612,10 @@ final class Simulation implements AutoCloseable {
     QueueSettings rules = queueSettings(id, knownPolicies);
     if (mutation == Mutation.ONE_DELIVERY_TOO_MANY && rules.deliveryLimit() == 0) {
       return declared(Map.of("x-delivery-limit", 1));
+    }
+    if ((mutation == Mutation.TENANT_RATE_IGNORED && rules.hasDeliveryRate())
+        || (mutation == Mutation.TENANT_LENGTH_IGNORED && TenantChecker.capsLength(rules))) {
+      return TenantChecker.WITHOUT_CAPS;
     }
     if (mutation == Mutation.RATE_TOO_HIGH && rules.deliveryIntervalNanos() > 0) {
       return declared(Map.of("x-max-delivery-rate", FeatureChecker.RATE * 11 / 10));

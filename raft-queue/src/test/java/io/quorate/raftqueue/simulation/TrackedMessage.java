@@ -47,6 +47,9 @@ final class TrackedMessage {
   /** 0 without one. */
   final long group;
 
+  /** Its tenant, in a queue that has tenants. */
+  String routingKey = "";
+
   /** As it has to be delivered after each of its requeues, with the feedback so far. */
   final List<Message> requeued = new ArrayList<>();
 

@@ -451,6 +451,7 @@ final class Workload {
     for (SimConsumer consumer : consumers) {
       boolean receives =
           !sim.queueSettings(queue).messageGroups()
+              && !TenantChecker.capsUnacked(sim.queueSettings(queue))
               && (!sim.queueSettings(queue).singleActiveConsumer() || activeConsumers(queue) == 1);
       if (consumer.isFree() && consumer.queueId() == queue && receives) {
         sim.check(

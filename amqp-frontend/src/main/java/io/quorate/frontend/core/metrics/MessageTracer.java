@@ -134,6 +134,11 @@ public final class MessageTracer {
       }
 
       @Override
+      public @Nullable Object header(Message message, String name) {
+        return format.header(message, name);
+      }
+
+      @Override
       public Message lateCopy(Message will) {
         return format.lateCopy(will);
       }

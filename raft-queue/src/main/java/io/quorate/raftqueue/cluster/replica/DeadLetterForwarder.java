@@ -77,6 +77,10 @@ public final class DeadLetterForwarder {
     this.broker = broker;
   }
 
+  DeadLetterFormat format() {
+    return format;
+  }
+
   /** As {@link io.quorate.raftqueue.shard.ReplicaServices#forward}. */
   void forward(DeadLetter letter, Consumer<Fate> done) {
     CompletableFuture<CurrentCatalog> awaited = CurrentCatalog.await(broker.get());

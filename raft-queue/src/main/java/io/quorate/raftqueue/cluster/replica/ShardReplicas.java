@@ -280,6 +280,11 @@ public final class ShardReplicas implements ReplicaServices {
   }
 
   @Override
+  public @Nullable Object header(Message message, String name) {
+    return deadLetters.format().header(message, name);
+  }
+
+  @Override
   public void send(int shard, Operation operation, Consumer<Boolean> done) {
     boolean replicated = QueueRef.isReplicated(shard);
     ShardClient client = clients.get(shard);

@@ -50,5 +50,12 @@ public enum Column {
    */
   INTERRUPTIONS,
   /** 1 for a dead letter that a limit has made which came after its message. From level 5 on. */
-  BY_NEW_LIMIT
+  BY_NEW_LIMIT,
+  /** A hash of the message's tenant. From level 5 on. */
+  TENANT,
+  /**
+   * Above 0 if the message may be delivered although it is beyond the delivery watermark. The value
+   * tells the leaders apart. From level 5 on.
+   */
+  DELIVERY_MARK
 }

@@ -12,6 +12,7 @@ import io.quorate.log.v1.Operation;
 import io.quorate.raftqueue.queue.leader.context.LeaderContext;
 import io.quorate.raftqueue.queue.leader.context.Operations;
 import io.quorate.raftqueue.queue.leader.delays.Delays;
+import io.quorate.raftqueue.queue.leader.delivery.DeliveryCaps;
 import io.quorate.raftqueue.queue.leader.delivery.DeliveryRate;
 import io.quorate.raftqueue.queue.leader.delivery.Dispatch;
 import io.quorate.raftqueue.queue.leader.fifo.FifoLeader;
@@ -25,6 +26,7 @@ import io.quorate.raftqueue.queue.leader.limits.Deduplication;
 import io.quorate.raftqueue.queue.leader.limits.DeliveryLimit;
 import io.quorate.raftqueue.queue.leader.limits.Expiry;
 import io.quorate.raftqueue.queue.leader.limits.KeyLimit;
+import io.quorate.raftqueue.queue.leader.limits.LaneLengths;
 import io.quorate.raftqueue.queue.leader.limits.LastValues;
 import io.quorate.raftqueue.queue.leader.limits.LengthLimit;
 import io.quorate.raftqueue.queue.leader.limits.QueueLease;
@@ -57,11 +59,13 @@ class LeaderStructureTest {
               ConsumerTimeout.class,
               Deduplication.class,
               Delays.class,
+              DeliveryCaps.class,
               DeliveryLimit.class,
               DeliveryRate.class,
               Dispatch.class,
               Expiry.class,
               KeyLimit.class,
+              LaneLengths.class,
               LastValues.class,
               LengthLimit.class,
               QueueLease.class)

@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The headers that give a message a key: for deduplication, and to cancel its delay. Shards cannot
- * read headers, so they get hashes.
+ * The headers that give a message a key: for deduplication, and to cancel its delay. The replicas
+ * read no headers, so they get hashes.
  */
 public final class KeyHeaders {
 
@@ -177,7 +177,7 @@ public final class KeyHeaders {
   }
 
   /** As {@code String.valueOf}, which gives the identity of nested octets and not their content. */
-  private static String text(@Nullable Object value) {
+  static String text(@Nullable Object value) {
     if (value instanceof byte[] octets) {
       return HexFormat.of().formatHex(octets);
     } else if (value instanceof List<?> list) {

@@ -259,6 +259,11 @@ public record QueueSettings(
     return deadLetterExchange != null || historyStream != null;
   }
 
+  /** Whether the queue has a rate, or each of its tenants. */
+  public boolean hasDeliveryRate() {
+    return deliveryIntervalNanos > 0 || (tenants != null && tenants.deliveryIntervalNanos() > 0);
+  }
+
   public boolean limitsLength() {
     return maxLength != UNLIMITED || maxBytes != UNLIMITED;
   }

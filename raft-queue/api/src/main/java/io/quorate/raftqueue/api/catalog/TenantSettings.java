@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.api.catalog;
 
+import com.google.protobuf.ByteString;
+import java.nio.charset.StandardCharsets;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +47,19 @@ public record TenantSettings(
 
   private static long limit(QueueArgument row, Function<QueueArgument, @Nullable Object> values) {
     return row.limitOf(values.apply(row));
+  }
+
+  /** What identifies the tenant with this value of the key: a number is the same as its text. */
+  public static @Nullable Object identity(@Nullable Object name) {
+    return name == null || name instanceof byte[] ? name : KeyHeaders.text(name);
+  }
+
+  /** The name of a tenant for people. Octets that are no text appear in hexadecimal. */
+  public static String show(Object name) {
+    if (name instanceof byte[] octets && ByteString.copyFrom(octets).isValidUtf8()) {
+      return new String(octets, StandardCharsets.UTF_8);
+    }
+    return KeyHeaders.text(name);
   }
 
   /** Whether a ready message may have to wait although a consumer is free. */

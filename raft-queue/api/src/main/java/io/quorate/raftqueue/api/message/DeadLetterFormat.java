@@ -60,6 +60,11 @@ public interface DeadLetterFormat {
     return will;
   }
 
+  /** A header of a message of any protocol, as consumers of AMQP 0-9-1 see it; null without it. */
+  default @Nullable Object header(Message message, String name) {
+    return null;
+  }
+
   /** A message of a transit queue as its source had it. */
   default Message withoutTransit(Message numbered) {
     return numbered;

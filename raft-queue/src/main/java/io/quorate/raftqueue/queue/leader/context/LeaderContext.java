@@ -116,6 +116,9 @@ public interface LeaderContext {
    */
   boolean isInRing(Message letter, long sourceId, long targetId);
 
+  /** As {@code DeadLetterFormat.header}. */
+  @Nullable Object header(Message message, String name);
+
   /**
    * Sends an operation to another shard, where it takes effect once.
    *

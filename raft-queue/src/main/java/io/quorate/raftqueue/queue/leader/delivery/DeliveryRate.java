@@ -1,25 +1,15 @@
 package io.quorate.raftqueue.queue.leader.delivery;
 
 import io.quorate.raftqueue.api.catalog.QueueSettings;
-import io.quorate.raftqueue.queue.leader.consumers.Consumer;
-import io.quorate.raftqueue.queue.leader.context.Timer;
+import io.quorate.raftqueue.queue.leader.messages.TenantRates;
 import io.quorate.raftqueue.queue.leader.turns.QueueContext;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the deliveries of a queue to all its consumers and gets ({@code x-max-delivery-rate}): a
- * token bucket around another dispatch. Without a token the queue has no next message, so a get
- * finds it empty, and times to live and length limits go on.
+ * token bucket around another dispatch.
  */
-public final class DeliveryRate implements Dispatch {
-
-  /** The bucket holds one token and those of this time, by which timers and acks can be late. */
-  private static final long SLACK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-
-  private final QueueContext queue;
-  private Dispatch limited;
+public final class DeliveryRate extends LimitedDispatch {
 
   /** Whether {@link #usedUpToNanos} is valid: an earlier leader or this one may have delivered. */
   private boolean isUsed;
@@ -27,14 +17,8 @@ public final class DeliveryRate implements Dispatch {
   /** The tokens up to this time are spent. A time, so that another rate applies at once. */
   private long usedUpToNanos;
 
-  private boolean isWaiting;
-  private long wakeNanos;
-
-  private Timer timer = Timer.NONE;
-
   public DeliveryRate(QueueContext queue, Dispatch limited) {
-    this.limited = limited;
-    this.queue = queue;
+    super(queue, limited);
     // An earlier leader may have just delivered, so the bucket begins empty.
     this.isUsed = queue.state() != null;
     this.usedUpToNanos = queue.nanoTime();
@@ -47,6 +31,11 @@ public final class DeliveryRate implements Dispatch {
     }
     limited = dispatch;
     return this;
+  }
+
+  /** Whether the queue has a rate, which allows no delivery now. */
+  public boolean isUsedUp() {
+    return queue.settings().deliveryIntervalNanos() > 0 && nanosToNextToken(queue.nanoTime()) > 0;
   }
 
   private long nanosToNextToken(long now) {
@@ -64,25 +53,9 @@ public final class DeliveryRate implements Dispatch {
     return -1;
   }
 
-  private void wakeIn(long now, long waitNanos) {
-    long at = now + waitNanos;
-    if (!isWaiting || at - wakeNanos < 0) { // sooner, after a policy has raised the rate
-      isWaiting = true;
-      wakeNanos = at;
-      timer.cancel();
-      timer =
-          queue.schedule(
-              () -> {
-                isWaiting = false;
-                queue.touch();
-              },
-              Math.min(Timer.MAX_DELAY_MS, TimeUnit.NANOSECONDS.toMillis(waitNanos - 1) + 1));
-    }
-  }
-
   @Override
   public void onDelivered(QueueContext queue) {
-    long earliest = queue.nanoTime() - SLACK_NANOS;
+    long earliest = queue.nanoTime() - TenantRates.SLACK_NANOS;
     long next = usedUpToNanos + queue.settings().deliveryIntervalNanos();
     usedUpToNanos = isUsed && next - earliest > 0 ? next : earliest;
     isUsed = true;
@@ -91,13 +64,8 @@ public final class DeliveryRate implements Dispatch {
   @Override
   public long deliverable(QueueContext queue) {
     long interval = queue.settings().deliveryIntervalNanos();
-    long savedNanos = Math.min(SLACK_NANOS, -nanosToNextToken(queue.nanoTime()));
+    long savedNanos = Math.min(TenantRates.SLACK_NANOS, -nanosToNextToken(queue.nanoTime()));
     return Math.min(limited.deliverable(queue), 1 + Math.max(0, savedNanos) / interval);
-  }
-
-  @Override
-  public boolean isByGroup() {
-    return limited.isByGroup();
   }
 
   @Override
@@ -109,35 +77,5 @@ public final class DeliveryRate implements Dispatch {
   @Override
   public long credit(QueueContext queue) {
     return 0;
-  }
-
-  @Override
-  public boolean anyCanReceive(QueueContext queue) {
-    return limited.anyCanReceive(queue);
-  }
-
-  @Override
-  public @Nullable Consumer choose(QueueContext queue, QueueMessages messages, long position) {
-    return limited.choose(queue, messages, position);
-  }
-
-  @Override
-  public boolean awaitsAcks(QueueContext queue) {
-    return limited.awaitsAcks(queue);
-  }
-
-  @Override
-  public boolean awaitsHandover(QueueContext queue) {
-    return limited.awaitsHandover(queue);
-  }
-
-  @Override
-  public void onAcked(QueueContext queue) {
-    limited.onAcked(queue);
-  }
-
-  @Override
-  public boolean allowsExclusive() {
-    return limited.allowsExclusive();
   }
 }

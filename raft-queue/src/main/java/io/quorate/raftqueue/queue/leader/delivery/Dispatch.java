@@ -21,7 +21,7 @@ public interface Dispatch {
 
   boolean anyCanReceive(QueueContext queue);
 
-  /** The next message; -1 if there is none, or {@code MessageGroups.PAUSED}. */
+  /** The next message; -1 if there is none, or {@code MessageView.SEARCHING}. */
   long first(QueueContext queue, QueueMessages messages);
 
   /** The consumer that receives the next message; null if none can. */
@@ -33,11 +33,6 @@ public interface Dispatch {
   }
 
   default void onDelivered(QueueContext queue) {}
-
-  /** Whether a delivery binds the group of its message to the consumer. */
-  default boolean isByGroup() {
-    return false;
-  }
 
   /** Whether a delivery may be waiting until the acks of consumers are applied. */
   default boolean awaitsAcks(QueueContext queue) {
@@ -77,7 +72,7 @@ public interface Dispatch {
 
     @Override
     public long first(QueueContext queue, QueueMessages messages) {
-      return queue.messages().firstReady(messages);
+      return queue.messages().next(messages);
     }
 
     @Override
@@ -149,11 +144,6 @@ public interface Dispatch {
     }
 
     @Override
-    public long first(QueueContext queue, QueueMessages messages) {
-      return queue.messages().firstOfGroups(messages);
-    }
-
-    @Override
     public boolean awaitsHandover(QueueContext queue) {
       return queue.messages().anyGroupAwaitsHandover();
     }
@@ -168,24 +158,14 @@ public interface Dispatch {
     }
 
     @Override
-    public long first(QueueContext queue, QueueMessages messages) {
-      return queue.messages().firstOfGroups(messages);
-    }
-
-    @Override
     public @Nullable Consumer choose(QueueContext queue, QueueMessages messages, long position) {
-      Consumer consumer = queue.messages().consumerOfGroup(messages, position);
+      Consumer consumer = queue.messages().consumerOfGroup(position);
       return consumer == null ? super.choose(queue, messages, position) : consumer;
     }
 
     @Override
-    public boolean isByGroup() {
-      return true;
-    }
-
-    @Override
     public boolean awaitsAcks(QueueContext queue) {
-      return true; // also if no message is listed as waiting: a search may not have reached it yet
+      return true; // also if no message waits in a lane: the search may not have reached it yet
     }
 
     @Override

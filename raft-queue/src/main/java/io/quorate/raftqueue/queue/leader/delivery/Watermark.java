@@ -7,20 +7,27 @@ import io.quorate.raftqueue.queue.leader.context.LeaderContext;
 import io.quorate.raftqueue.queue.leader.lifecycle.QueueLeaders;
 import io.quorate.raftqueue.queue.leader.turns.ScheduledQueue;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import io.quorate.raftqueue.queue.storage.ReadOrder;
 import java.util.HashSet;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Which messages of a queue may have been delivered before.
  *
  * <p>Invariant: a message that needs an ack is delivered only up to the replicated delivery
- * watermark. So the next leader knows which messages it has to flag redelivered.
+ * watermark, or with a mark of its own. So the next leader knows which messages it has to flag
+ * redelivered.
  */
 public final class Watermark {
+  /** The longest step of a queue whose lanes take turns, unless the shortest one is longer. */
+  private static final int MAX_STEP_IN_TURNS = 4_096;
 
   private final ScheduledQueue queue;
   private final QueueLeaders leaders;
-  private final WatermarkStep step;
+  private final DeliveryMarks marks;
+  private WatermarkStep step;
+  private boolean isStepForTurns;
   private long requested;
   private long lastAdmitted;
 
@@ -33,9 +40,15 @@ public final class Watermark {
   public Watermark(ScheduledQueue queue, QueueLeaders leaders) {
     this.leaders = leaders;
     this.queue = queue;
-    LeaderContext.Options options = queue.context.options();
-    this.step = new WatermarkStep(options.watermarkMinStep(), options.watermarkMaxStep());
+    QueueState state = queue.state();
+    this.marks = new DeliveryMarks(state == null ? null : state.messages());
+    this.step = newStep(Integer.MAX_VALUE);
     this.redeliveredUpTo = mayBeDeliveredUpTo();
+  }
+
+  private WatermarkStep newStep(int max) {
+    LeaderContext.Options options = queue.context.options();
+    return new WatermarkStep(options.watermarkMinStep(), Math.min(max, options.watermarkMaxStep()));
   }
 
   private long mayBeDeliveredUpTo() {
@@ -53,7 +66,7 @@ public final class Watermark {
     long first = state == null ? -1 : state.messages().firstFrom(0);
     return state == null || first < 0 || !(anyMayBeUnacked() || leaders.isWakingQueues)
         ? 0
-        : Math.max(0, state.deliveryWatermark() - first + 1);
+        : Math.max(0, state.deliveryWatermark() - first + 1) + marks.earlierCount();
   }
 
   public boolean isIdle() {
@@ -63,20 +76,74 @@ public final class Watermark {
 
   /** Whether one that begins now would flag the same messages. */
   public boolean isAsNew() {
-    return redeliveredUpTo == mayBeDeliveredUpTo();
+    return redeliveredUpTo == mayBeDeliveredUpTo() && marks.usedValue() == 0;
   }
 
   public long redeliveredUpTo() {
     return redeliveredUpTo;
   }
 
-  /** The queue has rested in this leadership, which knows what it has not delivered. */
-  public void recall(long position) {
-    redeliveredUpTo = position;
+  /** As {@link DeliveryMarks#usedValue}. */
+  public long usedMark() {
+    return marks.usedValue();
   }
 
-  /** Proposes a higher watermark when deliveries come near it; false if this one has to wait. */
-  public boolean admits(QueueState state, long position) {
+  /** The queue has rested in this leadership, which knows what it has not delivered. */
+  public void recall(long position, long usedMark) {
+    redeliveredUpTo = position;
+    marks.recall(usedMark);
+  }
+
+  /**
+   * Proposes what this delivery and the next ones need; false if this one has to wait.
+   *
+   * @param turns the order of a queue whose lanes take turns; null for any other
+   */
+  public boolean admits(QueueState state, long position, @Nullable ReadOrder turns) {
+    if (isStepForTurns != (turns != null)) {
+      isStepForTurns = turns != null;
+      step = newStep(isStepForTurns ? MAX_STEP_IN_TURNS : Integer.MAX_VALUE);
+    }
+    return turns == null || isNearOldest(state.messages(), position)
+        ? raiseFor(state, position)
+        : markFor(state, position, turns);
+  }
+
+  /** Whether a watermark at this position would pass only a few messages that have to wait. */
+  private boolean isNearOldest(QueueMessages messages, long position) {
+    long oldest = messages.firstFrom(0);
+    return oldest < 0 || position - oldest < queue.context.options().watermarkMinStep();
+  }
+
+  private boolean markFor(QueueState state, long position, ReadOrder turns) {
+    QueueMessages messages = state.messages();
+    boolean isCovered = covers(state, position);
+    if ((!isCovered || marks.countDelivery()) && !marks.isRequesting(messages)) {
+      int count = Math.min(MAX_STEP_IN_TURNS, step.next(queue.context.nanoTime(), !isCovered));
+      long watermark = Math.max(requested, state.deliveryWatermark());
+      DeliveryWatermark.Builder next =
+          marks.request(messages, position, turns.upcoming(messages), count, watermark);
+      if (next != null) {
+        queue.context.append(
+            Operation.newBuilder().setDeliveryWatermark(next.setQueueId(queue.id())));
+      }
+    }
+    return conclude(state, position);
+  }
+
+  /**
+   * The mark for a new message, or 0. One whose turn comes soon enters the queue with its mark, or
+   * all deliveries would wait for one more entry whenever such a message is next.
+   *
+   * @param position about the one that it is going to get
+   * @param turns after about so many deliveries it is next
+   */
+  public long markForArrival(QueueMessages messages, long position, long turns) {
+    boolean isSoon = turns <= Math.max(4, queue.context.options().watermarkMinStep() / 4);
+    return isSoon && !isNearOldest(messages, position) ? marks.take() : 0;
+  }
+
+  private boolean raiseFor(QueueState state, long position) {
     long watermark = state.deliveryWatermark();
     boolean near = position > watermark - step.messages() / 2;
     if (near && requested <= watermark) {
@@ -86,35 +153,61 @@ public final class Watermark {
               .setDeliveryWatermark(
                   DeliveryWatermark.newBuilder().setQueueId(queue.id()).setPosition(requested)));
     }
-    if (position > watermark) {
+    return conclude(state, position);
+  }
+
+  private boolean conclude(QueueState state, long position) {
+    if (position <= state.deliveryWatermark()) {
+      lastAdmitted = Math.max(lastAdmitted, position);
+    } else if (!DeliveryMarks.has(state.messages(), position)) {
       step.deliveryWaits();
       return false;
     }
-    lastAdmitted = Math.max(lastAdmitted, position);
     return true;
   }
 
-  /** A message beyond it was not delivered, or its delivery count says so. */
+  /** Whether the replicas know that a message may be delivered. */
+  public static boolean covers(QueueState state, long position) {
+    return position <= state.deliveryWatermark() || DeliveryMarks.has(state.messages(), position);
+  }
+
+  /** A message beyond it was not delivered, or its mark or its delivery count says so. */
   public long deliveredUpTo() {
     return Math.max(redeliveredUpTo, lastAdmitted);
   }
 
-  /** Whether a higher watermark is in the log and not applied. */
+  /** Whether a higher watermark or a request for marks is in the log and not applied. */
   public boolean isRising(QueueState state) {
-    return requested > state.deliveryWatermark();
+    return requested > state.deliveryWatermark() || marks.isRequesting(state.messages());
   }
 
   public boolean isRedelivered(long position, int deliveryCount) {
-    return deliveryCount > 0 || position <= redeliveredUpTo || redelivered.contains(position);
+    return deliveryCount > 0
+        || position <= redeliveredUpTo
+        || redelivered.contains(position)
+        || hasEarlierMark(position);
   }
 
-  /** Whether a consumer that is not handed over yet may have a message. */
+  private boolean hasEarlierMark(long position) {
+    QueueState state = position <= marks.lastEarlier() ? queue.state() : null;
+    return state != null && marks.isOfEarlierLeader(state.messages(), position);
+  }
+
+  /** A message is going to be sent after its removal, which takes its mark with it. */
+  public void onAutoAcked(long position) {
+    if (hasEarlierMark(position)) {
+      redelivered.add(position);
+    }
+  }
+
+  /** Whether a consumer that is not handed over yet may have this message or a later one. */
   public boolean mayBeUnacked(long position) {
-    return position <= redeliveredUpTo && !leaders.consumersKnown(queue.id());
+    return position <= Math.max(redeliveredUpTo, marks.lastEarlier())
+        && !leaders.consumersKnown(queue.id());
   }
 
   public boolean anyMayBeUnacked() {
-    return redeliveredUpTo != 0 && !leaders.consumersKnown(queue.id());
+    return mayBeUnacked(1);
   }
 
   public void onUncountedDelivery(long position) {

@@ -17,8 +17,9 @@ import io.quorate.raftqueue.queue.leader.consumers.PendingGet;
 import io.quorate.raftqueue.queue.leader.consumers.QueueSlots;
 import io.quorate.raftqueue.queue.leader.consumers.Unacked;
 import io.quorate.raftqueue.queue.leader.delivery.Dispatch;
+import io.quorate.raftqueue.queue.leader.delivery.Watermark;
 import io.quorate.raftqueue.queue.leader.messages.Attempts;
-import io.quorate.raftqueue.queue.leader.messages.MessageGroups;
+import io.quorate.raftqueue.queue.leader.messages.MessageView;
 import io.quorate.raftqueue.queue.leader.turns.Act;
 import io.quorate.raftqueue.queue.leader.turns.CostMeter;
 import io.quorate.raftqueue.queue.leader.turns.Turn;
@@ -63,6 +64,9 @@ public final class Deliverer implements ReadOrder {
   /** Whether the next message is being read from its page. */
   private boolean loading;
 
+  /** Whether the last search for the next message goes on in a later burst. */
+  private boolean isSearching;
+
   /** While {@link #defersDelays}, the queue's next position when the load began; otherwise 0. */
   private long loadedBelow;
 
@@ -88,10 +92,11 @@ public final class Deliverer implements ReadOrder {
   }
 
   /**
-   * Whether a ready message follows soon: from its page, or after a round trip for room or drops.
+   * Whether a ready message follows soon: from its page, after a search, or after a round trip for
+   * room or drops.
    */
   boolean isLoading() {
-    return loading || awaitsGrant() || queue.states.hasTooManyLeaving();
+    return loading || isSearching || awaitsGrant() || queue.states.hasTooManyLeaving();
   }
 
   private boolean awaitsGrant() {
@@ -155,7 +160,7 @@ public final class Deliverer implements ReadOrder {
     return state != null
         && queue.watermark.isRising(state)
         && queue.dispatch().anyCanReceive(queue)
-        && queue.dispatch().first(queue, state.messages()) > state.deliveryWatermark();
+        && !Watermark.covers(state, queue.dispatch().first(queue, state.messages()));
   }
 
   /**
@@ -206,6 +211,7 @@ public final class Deliverer implements ReadOrder {
     boolean isPartial = end != Long.MAX_VALUE;
     steps = 0;
     metShortage = false;
+    isSearching = false;
     Dispatch dispatch = queue.dispatch();
     QueueMessages messages = state.messages();
     while (dispatch.anyCanReceive(queue) || firstGet() != null) {
@@ -213,7 +219,8 @@ public final class Deliverer implements ReadOrder {
       if (isPartial && (position < 0 || position >= end)) {
         return false;
       }
-      if (position == MessageGroups.PAUSED) {
+      if (position == MessageView.SEARCHING) {
+        isSearching = true;
         queue.context.schedule(queue::touch, 1);
         return true;
       }
@@ -328,12 +335,12 @@ public final class Deliverer implements ReadOrder {
     queue.states.deliver(
         state.messages(),
         position,
-        new Unacked(consumer, false, autoAck ? message : null, get, now, bodySize),
-        dispatch.isByGroup());
+        new Unacked(consumer, false, autoAck ? message : null, get, now, bodySize));
     queue.rules.length.onTaken(bodySize);
     dispatch.onDelivered(queue);
     queue.progress++;
     if (autoAck) { // sent when the ack is applied, which cannot wait for room any more
+      queue.watermark.onAutoAcked(position);
       queue.context.append(
           null,
           queue.removals.decide(Removals.Reason.ACKED, Removals.BROKER, List.of(position), turn));
@@ -344,9 +351,11 @@ public final class Deliverer implements ReadOrder {
   }
 
   private boolean mayDeliver(QueueState state, long position, boolean isAutoAck, Turn turn) {
-    return isAutoAck
-        ? turn.requireLease() || queue.leaders.catalog.isOverdue()
-        : queue.watermark.admits(state, position);
+    if (isAutoAck) {
+      return turn.requireLease() || queue.leaders.catalog.isOverdue();
+    }
+    boolean takesTurns = queue.states.takesTurns() && queue.rules.isAtLevel5();
+    return queue.watermark.admits(state, position, takesTurns ? this : null);
   }
 
   /** The ack of a message was applied. */

@@ -14,6 +14,7 @@ import io.quorate.log.v1.Placement;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.TenantSettings;
 import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.Removal;
@@ -22,6 +23,7 @@ import io.quorate.raftqueue.queue.leader.consumers.FrontendSession;
 import io.quorate.raftqueue.queue.leader.consumers.QueueConsumers;
 import io.quorate.raftqueue.queue.leader.consumers.Unacked;
 import io.quorate.raftqueue.queue.leader.context.LeaderContext;
+import io.quorate.raftqueue.queue.leader.delivery.DeliveryCaps;
 import io.quorate.raftqueue.queue.leader.delivery.DeliveryRate;
 import io.quorate.raftqueue.queue.leader.delivery.Dispatch;
 import io.quorate.raftqueue.queue.leader.delivery.Watermark;
@@ -80,7 +82,8 @@ public final class FifoLeader extends ScheduledQueue
   private final FifoReleases releases;
   private final FifoSubscriptions subscriptions;
   private final QueueStatistics statistics;
-  private final DeliveryRate rate;
+  final DeliveryRate rate;
+  final DeliveryCaps caps;
 
   /** Whether {@link StuckQueues} knows it. */
   boolean isWatched;
@@ -102,6 +105,7 @@ public final class FifoLeader extends ScheduledQueue
     this.subscriptions = new FifoSubscriptions(this);
     this.statistics = new QueueStatistics(this, context);
     this.rate = new DeliveryRate(this, ROUND_ROBIN);
+    this.caps = new DeliveryCaps(this, ROUND_ROBIN);
     this.rules = new QueueRules(this);
     this.promised = new PromisedRoom(rules.length);
     this.deadLetters = new DeadLetters(this, shared.letterBudget(), this::isWithdrawnLetter);
@@ -184,8 +188,21 @@ public final class FifoLeader extends ScheduledQueue
         now.singleActiveConsumer()
             ? (now.messageGroups() ? SINGLE_BY_GROUP : SINGLE)
             : (now.messageGroups() ? BY_GROUP : ROUND_ROBIN);
-    Dispatch limited = rate.limit(usual, now);
+    followOrder(now);
+    Dispatch limited = rate.limit(caps.limit(usual, now.maxUnacked(), rules.tenantsIn(now)), now);
     return isPaused ? new Paused(limited) : limited;
+  }
+
+  /** A single active consumer gets the messages of all groups in the order of the queue. */
+  void followOrder(QueueSettings now) {
+    TenantSettings tenants = rules.tenantsIn(now);
+    if (tenants != null) {
+      states.orderByTenant(tenants, caps.rates());
+    } else if (now.messageGroups()) {
+      states.orderByGroup(!now.singleActiveConsumer());
+    } else {
+      states.orderByPosition();
+    }
   }
 
   // ---- what the features and the states see
@@ -288,7 +305,7 @@ public final class FifoLeader extends ScheduledQueue
         && !rules.length.sparesAny()
         && !rules.delays.isCancelling()
         && !rules.deduplication.isForgetting()
-        && settings().deliveryIntervalNanos() == 0 // a new leader begins without tokens
+        && !settings().hasDeliveryRate() // a new leader begins without tokens
         && deliverer.isIdle()
         && deletion.isIdle()
         && watermark.isIdle();
@@ -300,12 +317,16 @@ public final class FifoLeader extends ScheduledQueue
     return totals.length == 0 && watermark.isAsNew()
         ? null
         : new Memo(
-            watermark.redeliveredUpTo(), statistics.activeNanos(), totals, statistics.times());
+            watermark.redeliveredUpTo(),
+            watermark.usedMark(),
+            statistics.activeNanos(),
+            totals,
+            statistics.times());
   }
 
   @Override
   public void recall(Memo memo) {
-    watermark.recall(memo.redeliveredUpTo());
+    watermark.recall(memo.redeliveredUpTo(), memo.usedMark());
     statistics.recall(memo);
   }
 
@@ -401,7 +422,7 @@ public final class FifoLeader extends ScheduledQueue
 
   @Override
   public boolean worksInSlices() {
-    return isIn(Phase.RETURNING) || states.isReleasing();
+    return isIn(Phase.RETURNING) || states.isReleasing() || states.isIndexing();
   }
 
   @Override

@@ -15,7 +15,6 @@ import io.quorate.raftqueue.queue.leader.fifo.Removals.Reason;
 import io.quorate.raftqueue.queue.leader.lifecycle.QueueLeader;
 import io.quorate.raftqueue.queue.leader.messages.UnackedMessages;
 import io.quorate.raftqueue.queue.leader.turns.Turn;
-import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -49,6 +48,7 @@ final class FifoReleases implements QueueLeader.Releases {
     }
     List<Long> valid =
         queue.states.unacked().decideRelease(frontend, messages, meant, operation.hasRequeue());
+    queue.states.onAnswered(valid);
     if (operation.hasRequeue()) {
       return decideRequeue(operation, valid);
     }
@@ -83,9 +83,8 @@ final class FifoReleases implements QueueLeader.Releases {
             ? operation
             : operation.toBuilder().setRequeue(messages.toBuilder().setFeedback(feedback)).build();
     List<Long> retries = queue.rules.delays.retryTimes(valid, feedback);
-    QueueMessages stored = queue.stored();
-    if (stored != null && !retries.isEmpty()) {
-      valid.forEach(position -> queue.states.beginRetry(stored, position));
+    if (!retries.isEmpty()) {
+      valid.forEach(queue.states::beginRetry);
     }
     return Operations.withPositions(checked, valid, retries);
   }

@@ -54,6 +54,9 @@ public final class FifoRequests {
         queue.deliverer.replyWhenSent(frontend, id, queue.statistics().ofQueue());
       }
       case STATS -> {
+        if (request.getStats().getTenants() > 0) {
+          return TenantList.serve(queue, frontend, id, request.getStats().getTenants());
+        }
         QueueStatistics statistics = queue.statistics();
         StatsReply stats =
             request.getStats().getWithConsumers()

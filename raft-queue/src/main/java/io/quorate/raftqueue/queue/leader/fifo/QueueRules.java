@@ -6,8 +6,10 @@ import io.quorate.log.v1.Placement;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.MessageKeys;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.TenantSettings;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.message.MessageSize;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.context.Timer;
@@ -19,6 +21,7 @@ import io.quorate.raftqueue.queue.leader.limits.Deduplication;
 import io.quorate.raftqueue.queue.leader.limits.DeliveryLimit;
 import io.quorate.raftqueue.queue.leader.limits.Expiry;
 import io.quorate.raftqueue.queue.leader.limits.KeyLimit;
+import io.quorate.raftqueue.queue.leader.limits.LaneLengths;
 import io.quorate.raftqueue.queue.leader.limits.LastValues;
 import io.quorate.raftqueue.queue.leader.limits.LengthLimit;
 import io.quorate.raftqueue.queue.leader.limits.QueueLease;
@@ -51,6 +54,7 @@ public final class QueueRules {
   final QueueLease lease;
   final Deduplication deduplication;
   final KeyLimit keyLimit;
+  final LaneLengths lanes;
   final Expiry expiry;
   private final DeliveryLimit deliveryLimit;
   private final LastValues lastValues;
@@ -68,10 +72,7 @@ public final class QueueRules {
     this.length = new LengthLimit(queue, () -> queue.dispatch().credit(queue));
     this.delays =
         new Delays(
-            queue,
-            () -> queue.context.bounds().burstSteps(),
-            this::followClock,
-            () -> queue.context.definitions().level() >= Release.LEVEL_5);
+            queue, () -> queue.context.bounds().burstSteps(), this::followClock, this::isAtLevel5);
     this.lease =
         new QueueLease(
             queue,
@@ -83,10 +84,37 @@ public final class QueueRules {
     this.expiry = new Expiry(queue);
     this.deliveryLimit = new DeliveryLimit(queue);
     this.lastValues = new LastValues(queue);
+    this.lanes =
+        new LaneLengths(
+            queue, length, () -> queue.context.state().keyedMessages().tenantsOf(queue.id()));
     this.keyLimit =
         new KeyLimit(
-            queue, lastValues, length, bytes -> queue.context.hasRoomForKeys(queue.id(), bytes));
+            queue,
+            lastValues,
+            length,
+            lanes,
+            bytes -> queue.context.hasRoomForKeys(queue.id(), bytes));
     this.consumerTimeout = new ConsumerTimeout(queue, queue.subscriptions()::endOverdue);
+  }
+
+  boolean isAtLevel5() {
+    return queue.context.definitions().level() >= Release.LEVEL_5;
+  }
+
+  /** Release 0.4.0 has stored the arguments without a meaning, and lacks the column. */
+  @Nullable TenantSettings tenantsIn(QueueSettings settings) {
+    return settings.tenants() != null && isAtLevel5() ? settings.tenants() : null;
+  }
+
+  /** The value that names the tenant of a message; null if it names none. */
+  @Nullable Object tenantName(Message message, TenantSettings tenants) {
+    String header = tenants.header();
+    return header == null ? message.getRoutingKey() : queue.context.header(message, header);
+  }
+
+  /** The value for {@link Column#TENANT}. */
+  static long hashOfTenant(@Nullable Object name) {
+    return PublishOptions.group(TenantSettings.identity(name));
   }
 
   private void followClock() {
@@ -176,8 +204,18 @@ public final class QueueRules {
           ? Placement.newBuilder().setRefused(true).build()
           : queue.deadLetters.refusal(settings);
     }
-    if (!isKnown && !keyLimit.admits(enqueue, rule, settings)) {
+    TenantSettings tenants = tenantsIn(settings);
+    long tenant = tenants == null ? 0 : hashOfTenant(tenantName(enqueue.getMessage(), tenants));
+    if (!isKnown
+        && (isTenantFull(enqueue, tenant, turn)
+            || !keyLimit.admits(enqueue, tenant, rule, settings))) {
       return Placement.newBuilder().setRefused(true).build();
+    }
+    long mark = 0;
+    if (tenants != null || settings.messageGroups()) {
+      long lane = tenants == null ? enqueue.getGroup() : tenant;
+      mark = enqueue.getDelayMs() == 0 ? markForArrival(lane) : 0;
+      lanes.onProposed(lane);
     }
     length.onProposed(bytes, enqueue.getDelayMs() > 0);
     QueueSettings present = turn.hasLease() ? settings : QueueSettings.NONE;
@@ -188,10 +226,20 @@ public final class QueueRules {
         settings.lastValue()
             ? LastValues.key(enqueue)
             : settings.messageGroups() ? enqueue.getGroup() : 0;
-    if (ttl == QueueSettings.UNLIMITED && priority == 0 && key == 0 && enqueue.getDelayMs() == 0) {
+    if (ttl == QueueSettings.UNLIMITED
+        && priority == 0
+        && key == 0
+        && tenant == 0
+        && mark == 0
+        && enqueue.getDelayMs() == 0) {
       return null;
     }
-    Placement.Builder placement = Placement.newBuilder().setPriority(priority).setGroup(key);
+    Placement.Builder placement =
+        Placement.newBuilder()
+            .setPriority(priority)
+            .setGroup(key)
+            .setTenant(tenant)
+            .setDeliveryMark(mark);
     long readyAt = queue.context.clusterTimeMs();
     if (enqueue.getCommittedAtMs() != 0) {
       readyAt = Math.min(readyAt, enqueue.getCommittedAtMs());
@@ -206,6 +254,27 @@ public final class QueueRules {
     }
     expiry.place(placement, readyAt, ownTtl, present.messageTtl());
     return placement.build();
+  }
+
+  /** A message that another shard has committed cannot be refused. */
+  private boolean isTenantFull(Enqueue enqueue, long tenant, Turn turn) {
+    TenantSettings tenants = tenantsIn(turn.settings());
+    if (tenants == null || !turn.hasLease() || enqueue.hasForwarder()) {
+      return false;
+    }
+    queue.followOrder(turn.settings());
+    return lanes.isFull(tenant, tenants);
+  }
+
+  private long markForArrival(long lane) {
+    QueueMessages messages = queue.stored();
+    if (messages == null || queue.consumers().isEmpty() || !isAtLevel5()) {
+      return 0;
+    }
+    return queue.watermark.markForArrival(
+        messages,
+        messages.nextPosition() + length.proposed(),
+        queue.states.turnsUntil(lane, lanes.proposedOf(lane), lanes.proposedLanes()));
   }
 
   /**
@@ -225,6 +294,10 @@ public final class QueueRules {
   void onEnqueued(QueueMessages messages, long position) {
     length.onApplied(messages.bodySize(position), messages.value(Column.READY_AT, position) != 0);
 
+    if (lanes.anyProposed()) { // a message has a tenant or a group, and never both
+      lanes.onApplied(
+          messages.value(Column.TENANT, position) | messages.value(Column.KEY, position));
+    }
     expiry.onEnqueued(messages, position);
     lastValues.onEnqueued(messages, position);
     twins.onChanged();
@@ -232,6 +305,7 @@ public final class QueueRules {
 
   void onUnplaced(Message message, Placement placement) {
     length.onApplied(MessageSize.body(message), placement.getReadyAtMs() != 0);
+    lanes.onApplied(placement.getTenant() | placement.getGroup());
     twins.onUnplaced(message);
   }
 

@@ -27,6 +27,7 @@ public final class KeyLimit {
   private final QueueContext queue;
   private final LastValues lastValues;
   private final LengthLimit length;
+  private final LaneLengths lanes;
   private final LongPredicate hasRoom;
 
   /** What the keys of the last message needed if it was refused; else 0. */
@@ -38,32 +39,45 @@ public final class KeyLimit {
    * @param hasRoom whether the queue may have so many more bytes of keys
    */
   public KeyLimit(
-      QueueContext queue, LastValues lastValues, LengthLimit length, LongPredicate hasRoom) {
+      QueueContext queue,
+      LastValues lastValues,
+      LengthLimit length,
+      LaneLengths lanes,
+      LongPredicate hasRoom) {
+    this.lanes = lanes;
     this.length = length;
     this.queue = queue;
     this.lastValues = lastValues;
     this.hasRoom = hasRoom;
   }
 
-  /** Decides on a message that is no duplicate. */
-  public boolean admits(Enqueue enqueue, @Nullable KeyRule rule, QueueSettings settings) {
+  /**
+   * Decides on a message that is no duplicate.
+   *
+   * @param tenant 0 without one
+   */
+  public boolean admits(
+      Enqueue enqueue, long tenant, @Nullable KeyRule rule, QueueSettings settings) {
     long proposed = length.proposed(); // they are taken to be like this one
     long own = bytesOfColumns(enqueue, settings);
-    if (own > 0
-        && length.wouldDrop(settings, MessageSize.body(enqueue.getMessage()))
-        && enqueue.getDelayMs() == 0) {
+    boolean replacesOldest =
+        (own > 0 || tenant != 0)
+            && length.wouldDrop(settings, MessageSize.body(enqueue.getMessage()))
+            && enqueue.getDelayMs() == 0;
+    if (own > 0 && replacesOldest) {
       if (hasRetainedMessages() && !isLostIfRefused(enqueue)) {
         logRefusal("it has as many retained MQTT messages as it may: remove some");
         return false;
       }
       own = 0; // it takes the place of the oldest message
     }
-    long bytes = (proposed + 1) * own + bytesOfDeduplication(rule, proposed + 1);
+    long ofTenant = tenant == 0 ? 0 : lanes.bytesFor(tenant, replacesOldest);
+    long bytes = (proposed + 1) * own + ofTenant + bytesOfDeduplication(rule, proposed + 1);
     if (bytes == 0 || isLostIfRefused(enqueue)) {
       return true;
     }
     boolean isAdmitted = hasRoom.test(bytes);
-    refusedBytes = isAdmitted ? 0 : own + bytesOfDeduplication(rule, 1);
+    refusedBytes = isAdmitted ? 0 : own + ofTenant + bytesOfDeduplication(rule, 1);
     if (!isAdmitted) {
       logRefusal(
           "its memory for keys is used up: consume its messages, make its deduplication window smaller, or give the nodes a larger heap");

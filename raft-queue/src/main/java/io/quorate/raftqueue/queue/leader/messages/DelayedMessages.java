@@ -18,7 +18,7 @@ final class DelayedMessages {
 
   /** Learns of each change of {@link #count}, while the message is stored. */
   interface Listener {
-    void onChanged(QueueMessages messages, long position, boolean isDelayed);
+    void onChanged(long position, boolean isDelayed);
   }
 
   private final Listener listener;
@@ -76,14 +76,14 @@ final class DelayedMessages {
     delayedCount++;
     delayedBytes += messages.bodySize(position);
     delayed.add(messages, messages.chunkOf(position), readyAtMs);
-    listener.onChanged(messages, position, true);
+    listener.onChanged(position, true);
     return true;
   }
 
   private void end(QueueMessages messages, long position) {
     delayedCount--;
     delayedBytes -= messages.bodySize(position);
-    listener.onChanged(messages, position, false);
+    listener.onChanged(position, false);
   }
 
   /**

@@ -1,9 +1,11 @@
 package io.quorate.raftqueue.queue.leader.messages;
 
+import io.quorate.raftqueue.api.catalog.TenantSettings;
 import io.quorate.raftqueue.queue.leader.consumers.Consumer;
 import io.quorate.raftqueue.queue.leader.consumers.Unacked;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
@@ -69,16 +71,10 @@ public final class MessageStates implements MessageView {
 
   private final ReadyMessages ready = new ReadyMessages();
   private final DelayedMessages delayed = new DelayedMessages(this::onDelayChanged);
-  private final UnackedMessages unacked = new UnackedMessages(this::leaveGroup);
+  private final UnackedMessages unacked = new UnackedMessages(this::leaveLane);
 
-  /** Null until it is needed: most queues have no groups. */
-  private @Nullable MessageGroups groups;
-
-  /**
-   * Whether {@link #groups} knows the retries. It learns them at the first search by group, since
-   * the settings may be unknown until then, and the keys of other queues are no groups.
-   */
-  private boolean doGroupsKnowRetries;
+  /** Null in a queue without tenants and groups. */
+  private @Nullable QueueLanes lanes;
 
   /**
    * @param passedUpToMs later delays have not passed
@@ -125,11 +121,11 @@ public final class MessageStates implements MessageView {
   // ---- decide
 
   /** For a message that was just read from the queue. */
-  public void deliver(QueueMessages messages, long position, Unacked delivery, boolean isByGroup) {
+  public void deliver(QueueMessages messages, long position, Unacked delivery) {
     require(of(messages, position) == State.READY, "deliver", position);
     unacked.add(position, delivery);
-    if (isByGroup) {
-      groups().onDelivered(messages, position, delivery.consumer());
+    if (lanes != null) {
+      lanes.onDelivered(position, delivery.consumer(), delivery.autoAcked() == null);
     }
     ready.remove(position);
   }
@@ -144,8 +140,8 @@ public final class MessageStates implements MessageView {
     require(canHandOver(position), "hand over", position);
     delayed.onHandedOver(messages, position);
     unacked.add(position, delivery);
-    if (MessageGroups.hasGroup(messages, position)) { // the settings may be unknown yet
-      groups().onDelivered(messages, position, delivery.consumer());
+    if (lanes != null) {
+      lanes.onTaken(position, delivery.consumer(), true);
     }
     ready.remove(position);
   }
@@ -193,16 +189,23 @@ public final class MessageStates implements MessageView {
 
   private void leave(QueueMessages messages, long position) {
     unacked.leave(position, messages.bodySize(position));
-    ready.remove(position);
+    removeReady(position);
+  }
+
+  /** The consumers of these messages have acked, rejected or requeued them. */
+  public void onAnswered(List<Long> positions) {
+    if (lanes != null) {
+      positions.forEach(lanes::onAnswered);
+    }
   }
 
   /**
    * A requeue with a pause is in the log. The group waits from now on, also for its consumer. If a
    * transaction with that requeue is refused, the leader requeues the message all the same.
    */
-  public void beginRetry(QueueMessages messages, long position) {
-    if (MessageGroups.hasGroup(messages, position)) {
-      groups().onDelivered(messages, position, null);
+  public void beginRetry(long position) {
+    if (lanes != null) {
+      lanes.onTaken(position, null, false);
     }
   }
 
@@ -210,7 +213,7 @@ public final class MessageStates implements MessageView {
   public void reclaim(QueueMessages messages, long position) {
     require(unacked.get(position) != null, "reclaim", position);
     unacked.remove(position);
-    ready.add(messages, position);
+    addReady(messages, position);
   }
 
   /** As {@link DelayedMessages#release}. */
@@ -220,7 +223,7 @@ public final class MessageStates implements MessageView {
         passedUpToMs,
         max,
         position -> {
-          ready.add(messages, position);
+          addReady(messages, position);
           onReady.accept(position);
         });
   }
@@ -235,6 +238,9 @@ public final class MessageStates implements MessageView {
   public void onEnqueued(QueueMessages messages, long position) {
     delayed.delay(messages, position, messages.value(Column.READY_AT, position));
     ready.addPriority(messages.value(Column.PRIORITY, position), position);
+    if (lanes != null) {
+      lanes.onEnqueued();
+    }
   }
 
   /**
@@ -247,10 +253,10 @@ public final class MessageStates implements MessageView {
     }
     unacked.remove(position);
     if (delayed.delay(messages, position, readyAtMs)) {
-      ready.remove(position);
+      removeReady(position);
       return State.DELAYED;
     }
-    ready.add(messages, position);
+    addReady(messages, position);
     return State.READY;
   }
 
@@ -274,8 +280,8 @@ public final class MessageStates implements MessageView {
     }
     delayed.onHandedOver(messages, position);
     unacked.hold(position, messages.bodySize(position));
-    if (MessageGroups.hasGroup(messages, position)) {
-      groups().onHeld(messages, position, isRemoval);
+    if (lanes != null) {
+      lanes.onHeld(position, isRemoval);
     }
     ready.remove(position);
   }
@@ -291,17 +297,18 @@ public final class MessageStates implements MessageView {
   /** Before {@link #onRemoved}, while a message that may be delayed is still stored. */
   public void onCancelling(QueueMessages messages, long position) {
     delayed.onCancelling(messages, position);
+    removeReady(position);
   }
 
   public void onPurged(QueueMessages messages) {
+    lanes = null; // the next turn makes them again, from what is left
+
     unacked
         .allPositions()
         .filter(position -> !messages.has(position))
         .toList()
         .forEach(unacked::remove);
-    if (doGroupsKnowRetries) {
-      groups().forgetRetries();
-    }
+
     delayed.recount(messages);
   }
 
@@ -357,22 +364,38 @@ public final class MessageStates implements MessageView {
     return position -> of(messages, position) != State.READY;
   }
 
-  @Override
+  private void addReady(QueueMessages messages, long position) {
+    ready.add(messages, position);
+    if (lanes != null) {
+      lanes.onReady(position);
+    }
+  }
+
+  private void removeReady(long position) {
+    ready.remove(position);
+    if (lanes != null) {
+      lanes.onNotReady(position);
+    }
+  }
+
+  /** The first ready message of the highest priority, also if it waits for its turn; or -1. */
   public long firstReady(QueueMessages messages) {
     return ready.first(messages, heldBack(messages));
   }
 
-  /** The first ready message of the lowest priority, also if it waits for its group; or -1. */
+  @Override
+  public long next(QueueMessages messages) {
+    return lanes == null ? firstReady(messages) : lanes.first();
+  }
+
+  /** The first ready message of the lowest priority, also if it waits for its turn; or -1. */
   public long oldestReady(QueueMessages messages) {
-    long first = ready.firstOfLowestPriority(messages, heldBack(messages));
-    long waiting = groups == null ? -1 : groups.firstWaiting(messages, false, heldBack(messages));
-    return waiting >= 0 && (first < 0 || waiting < first) ? waiting : first;
+    return ready.firstOfLowestPriority(messages, heldBack(messages));
   }
 
   /** As {@link io.quorate.raftqueue.queue.storage.ReadOrder#upcoming}, for deliveries. */
   public LongSupplier upcoming(QueueMessages messages) {
-    LongSupplier next = ready.upcoming(messages, heldBack(messages));
-    return groups == null ? next : groups.upcoming(next);
+    return lanes == null ? ready.upcoming(messages, heldBack(messages)) : lanes.upcoming();
   }
 
   public boolean hasPriorities() {
@@ -384,51 +407,113 @@ public final class MessageStates implements MessageView {
     return ready.firstAbove(messages, heldBack(messages), priority);
   }
 
-  // ---- groups
+  // ---- tenants and groups
 
-  private MessageGroups groups() {
-    if (groups == null) {
-      groups = new MessageGroups(source::mayBeUnacked);
-    }
-    return groups;
+  public void orderByPosition() {
+    lanes = null;
   }
 
-  private void leaveGroup(long position) {
-    if (groups != null) {
-      groups.onReleased(position);
-    }
-  }
-
-  private void onDelayChanged(QueueMessages messages, long position, boolean isDelayed) {
-    if (doGroupsKnowRetries && isDelayed) {
-      groups().onDelayBegun(messages, position);
-    } else if (doGroupsKnowRetries) {
-      groups().onDelayEnded(messages, position);
-    }
-  }
-
-  @Override
-  public long firstOfGroups(QueueMessages messages) {
-    if (!doGroupsKnowRetries) {
-      doGroupsKnowRetries = true;
+  /**
+   * @param takesTurns if false, the oldest message is next unless it has to wait for its group
+   */
+  public void orderByGroup(boolean takesTurns) {
+    QueueMessages messages =
+        lanes instanceof MessageGroups && lanes.takesTurns() == takesTurns ? null : source.stored();
+    if (messages != null) {
+      begin(new MessageGroups(messages, this::isReady, takesTurns, source::mayBeUnacked));
       for (long chunk : messages.chunksWith(Column.RETRY_FROM)) {
         messages.forEachValue(
             chunk,
             Column.RETRY_FROM,
-            (at, fromMs) -> onDelayChanged(messages, at, of(messages, at) == State.DELAYED));
+            (at, fromMs) -> onDelayChanged(at, of(messages, at) == State.DELAYED));
       }
     }
-    return groups().first(messages, ready, heldBack(messages));
+  }
+
+  public void orderByTenant(TenantSettings caps, TenantRates rates) {
+    if (lanes instanceof Tenants known) {
+      known.follow(caps);
+      return;
+    }
+    QueueMessages messages = source.stored();
+    if (messages != null) {
+      begin(new Tenants(messages, this::isReady, caps, rates));
+    }
+  }
+
+  /** The lanes find the ready messages by themselves, in slices. */
+  private void begin(QueueLanes fresh) {
+    lanes = fresh;
+    unacked
+        .allPositions()
+        .sorted()
+        .forEach(
+            position -> {
+              Unacked delivery = unacked.get(position);
+              if (mayReturn(position)) {
+                fresh.onTaken(position, null, false);
+              } else if (delivery != null) {
+                fresh.onTaken(position, delivery.consumer(), delivery.autoAcked() == null);
+              }
+            });
+  }
+
+  /** Whether deliveries can be far from the oldest message, because lanes take turns. */
+  public boolean takesTurns() {
+    return lanes != null && lanes.takesTurns();
+  }
+
+  /** As {@link QueueLanes#isIndexing}. */
+  public boolean isIndexing() {
+    return lanes != null && lanes.isIndexing();
+  }
+
+  /** As {@link QueueLanes#turnsUntil}; {@code Long.MAX_VALUE} unless lanes take turns. */
+  public long turnsUntil(long lane, long proposedOfLane, int proposedLanes) {
+    return lanes != null && lanes.takesTurns()
+        ? lanes.turnsUntil(lane, proposedOfLane, proposedLanes)
+        : Long.MAX_VALUE;
+  }
+
+  /** Null unless the queue has tenants, and has had a message. */
+  public @Nullable Tenants tenants() {
+    return lanes instanceof Tenants known ? known : null;
+  }
+
+  private void leaveLane(long position) {
+    if (lanes != null) {
+      lanes.onReleased(position);
+    }
+  }
+
+  private void onDelayChanged(long position, boolean isDelayed) {
+    if (lanes instanceof MessageGroups groups) {
+      if (isDelayed) {
+        groups.onDelayBegun(position);
+      } else {
+        groups.onDelayEnded(position);
+      }
+    }
   }
 
   @Override
-  public @Nullable Consumer consumerOfGroup(QueueMessages messages, long position) {
-    return groups().consumer(messages, position);
+  public @Nullable Consumer consumerOfGroup(long position) {
+    return lanes instanceof MessageGroups groups ? groups.consumer(position) : null;
   }
 
   @Override
   public boolean anyGroupAwaitsHandover() {
-    return groups().awaitsHandover();
+    return lanes instanceof MessageGroups groups && groups.awaitsHandover();
+  }
+
+  @Override
+  public long nanosToNextToken() {
+    return lanes instanceof Tenants known ? known.nanosToNextToken() : Long.MAX_VALUE;
+  }
+
+  @Override
+  public int unackedOfTenant(long tenant) {
+    return lanes instanceof Tenants known ? known.unackedOf(tenant) : 0;
   }
 
   // ---- the other states

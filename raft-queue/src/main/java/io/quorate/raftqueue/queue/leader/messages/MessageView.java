@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
  */
 public interface MessageView {
 
+  /** See {@link #next}. */
+  long SEARCHING = -2;
+
   boolean isReady(long position);
 
   /** Whether a message was published with a delay, and has not become ready. */
@@ -44,14 +47,20 @@ public interface MessageView {
   /** Whether a requeue or a transaction has taken a message from its consumer, and not ended. */
   boolean mayReturn(long position);
 
-  /** The first ready message of the highest priority; -1 if there is none. */
-  long firstReady(QueueMessages messages);
+  /**
+   * The message that is delivered next, as far as tenants and groups decide that. Returns -1 if
+   * there is none, and {@link #SEARCHING} if the search has to continue in a later burst.
+   */
+  long next(QueueMessages messages);
 
-  /** As {@link MessageGroups#first}. */
-  long firstOfGroups(QueueMessages messages);
+  /** As {@link Tenants#nanosToNextToken}. */
+  long nanosToNextToken();
+
+  /** How many messages of a tenant a consumer has, or a transaction of another shard. */
+  int unackedOfTenant(long tenant);
 
   /** As {@link MessageGroups#consumer}. */
-  @Nullable Consumer consumerOfGroup(QueueMessages messages, long position);
+  @Nullable Consumer consumerOfGroup(long position);
 
   /** As {@link MessageGroups#awaitsHandover}. */
   boolean anyGroupAwaitsHandover();

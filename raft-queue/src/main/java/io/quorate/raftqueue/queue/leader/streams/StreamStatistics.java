@@ -31,7 +31,7 @@ final class StreamStatistics implements QueueLeader.Statistics {
   @Nullable Memo memo() {
     return published.total() == 0
         ? null
-        : new Memo(0, activeNanos, new long[] {published.total()}, null);
+        : new Memo(0, 0, activeNanos, new long[] {published.total()}, null);
   }
 
   void recall(Memo memo) {

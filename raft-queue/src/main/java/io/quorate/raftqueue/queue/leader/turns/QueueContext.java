@@ -43,6 +43,9 @@ public interface QueueContext {
   /** Whether a consumer that is not handed over yet may have a message. */
   boolean anyMayBeUnacked();
 
+  /** Whether such a consumer may have this message or a later one. */
+  boolean mayBeUnacked(long position);
+
   long nanoTime();
 
   /** The time of the cluster, in milliseconds since 1970. */

@@ -31,15 +31,15 @@ import org.junit.jupiter.api.Test;
 class MessageGroupsTest {
 
   private final QueueMessages messages = new MessageStore(new NoPages()).createQueue(1, 1);
-  private final ReadyMessages ready = new ReadyMessages();
 
   /** Up to here a consumer that is not known yet may have messages. */
   private long unknownUpTo;
 
-  private final MessageGroups groups = new MessageGroups(position -> position <= unknownUpTo);
   private final TreeMap<Long, Consumer> unacked = new TreeMap<>();
   private final Set<Long> delayed = new HashSet<>();
   private int looked;
+  private final MessageGroups groups =
+      new MessageGroups(messages, this::isReady, true, position -> position <= unknownUpTo);
 
   static Consumer consumer(long credit) {
     LeaderContext context =
@@ -68,57 +68,53 @@ class MessageGroupsTest {
     return position;
   }
 
+  private boolean isReady(long position) {
+    looked++;
+    return messages.has(position) && !unacked.containsKey(position) && !delayed.contains(position);
+  }
+
   private long first() {
-    return groups.first(
-        messages,
-        ready,
-        position -> {
-          looked++;
-          return unacked.containsKey(position) || delayed.contains(position);
-        });
+    return groups.first();
   }
 
   private void deliver(long position, Consumer consumer) {
     unacked.put(position, consumer);
-    groups.onDelivered(messages, position, consumer);
-    ready.remove(position);
+    groups.onDelivered(position, consumer, true);
   }
 
   private void release(long position, boolean requeue) {
     unacked.remove(position);
     groups.onReleased(position);
     if (requeue) {
-      ready.add(messages, position);
+      groups.onReady(position);
     } else {
       messages.remove(position);
       messages.endRemoval();
-      ready.remove(position);
     }
   }
 
   /**
-   * The plain rule: the first message that is the first ready one of its group, and whose group no
-   * consumer has, or one that can receive.
+   * The plain rule: the first ready message of a group that no consumer has, or one that can
+   * receive. Of those groups, one with the fewest unacknowledged messages.
    */
-  private long expected() {
-    List<Long> seen = new ArrayList<>();
+  private List<Long> expected() {
+    Set<Long> seen = new HashSet<>();
+    TreeMap<Integer, List<Long>> byLoad = new TreeMap<>();
     for (long at = messages.firstFrom(0); at >= 0; at = messages.firstFrom(at + 1)) {
       long group = messages.value(Column.KEY, at);
-      if (unacked.containsKey(at) || seen.contains(group)) {
+      if (unacked.containsKey(at) || !seen.add(group)) {
         continue;
       }
-      Consumer holder =
+      List<Consumer> holders =
           unacked.entrySet().stream()
               .filter(entry -> messages.value(Column.KEY, entry.getKey()) == group)
               .map(Map.Entry::getValue)
-              .findFirst()
-              .orElse(null);
-      if (group == 0 || (holder == null ? at > unknownUpTo : holder.canReceive())) {
-        return at;
+              .toList();
+      if (group == 0 || (holders.isEmpty() ? at > unknownUpTo : holders.get(0).canReceive())) {
+        byLoad.computeIfAbsent(holders.size(), none -> new ArrayList<>()).add(at);
       }
-      seen.add(group);
     }
-    return -1;
+    return byLoad.isEmpty() ? List.of() : byLoad.firstEntry().getValue();
   }
 
   @Property(tries = 500)
@@ -145,9 +141,10 @@ class MessageGroupsTest {
         append(random.nextInt(4));
       } else if (choice < 13) {
         long first = first();
-        assertThat(first).isEqualTo(expected());
+        List<Long> expected = expected();
+        assertThat(first).isIn(expected.isEmpty() ? List.of(-1L) : expected);
         if (first >= 0) {
-          Consumer only = groups.consumer(messages, first);
+          Consumer only = groups.consumer(first);
           Consumer receiver = only == null ? consumers.get(random.nextInt(3)) : only;
           receiver.credit = Math.max(0, receiver.credit - 1);
           deliver(first, receiver);
@@ -189,13 +186,13 @@ class MessageGroupsTest {
   @Test
   void aLongSearchPauses() {
     deliver(append(1), consumer(0));
-    for (int i = 0; i < 2 * MessageGroups.MAX_PASSED; i++) {
+    for (int i = 0; i < 2 * QueueLanes.MAX_STEPS; i++) {
       append(1);
     }
     long last = append(2);
-    assertThat(first()).isEqualTo(MessageGroups.PAUSED);
-    assertThat(looked).isLessThan(2 * MessageGroups.MAX_PASSED);
-    assertThat(first()).isIn(MessageGroups.PAUSED, last);
+    assertThat(first()).isEqualTo(MessageView.SEARCHING);
+    assertThat(looked).isLessThan(2 * QueueLanes.MAX_STEPS);
+    assertThat(first()).isEqualTo(MessageView.SEARCHING);
     assertThat(first()).isEqualTo(last);
   }
 
@@ -205,17 +202,18 @@ class MessageGroupsTest {
       long position = append(group);
       messages.setValue(Column.RETRY_FROM, position, 1);
       delayed.add(position);
-      groups.onDelayBegun(messages, position);
+      groups.onDelayBegun(position);
     }
     long next = append(-1);
+    assertThat(first()).isEqualTo(MessageView.SEARCHING);
     assertThat(first()).isEqualTo(-1);
 
-    groups.onDelayEnded(messages, 1);
+    groups.onDelayEnded(1);
     delayed.remove(1L);
-    ready.add(messages, 1);
-    assertThat(first()).isEqualTo(1);
-    deliver(1, consumer(1));
+    groups.onReady(1);
     assertThat(first()).isEqualTo(next);
+    deliver(next, consumer(1));
+    assertThat(first()).isEqualTo(1);
   }
 
   @Test
@@ -224,19 +222,32 @@ class MessageGroupsTest {
   }
 
   @Test
-  void aRequeuedMessageBehindALongSearchGoesBeforeTheRestOfItsGroup() {
-    deliver(append(1), consumer(0));
-    Consumer leaving = consumer(0);
-    List<Long> returned = new ArrayList<>();
-    for (int i = 0; i < MessageGroups.MAX_PASSED + 10; i++) {
-      returned.add(append(1));
+  void aLaterGroupComesAfterOneTurnOfEachEarlierOne() {
+    for (int i = 0; i < 900; i++) {
+      append(1 + i / 300);
     }
-    long earlier = append(2);
-    deliver(earlier, leaving);
-    append(2);
-    assertThat(List.of(first(), first())).containsExactly(MessageGroups.PAUSED, -1L);
-    returned.forEach(position -> ready.add(messages, position));
-    release(earlier, true);
-    assertThat(List.of(first(), first())).containsExactly(MessageGroups.PAUSED, earlier);
+    long small = append(4);
+    List<Long> delivered = new ArrayList<>();
+    for (int i = 0; i < 5; i++) {
+      long position = first();
+      delivered.add(position);
+      deliver(position, consumer(1));
+      release(position, false);
+    }
+    assertThat(delivered).containsExactly(1L, 301L, 601L, small, 2L);
+  }
+
+  @Test
+  void messagesWithGroupsOfTheirOwnTakeLittleMemoryAndAllLeave() {
+    for (int group = 1; group <= 64_000; group++) {
+      append(group);
+    }
+    for (long position = 1; position <= 64_000; position++) {
+      assertThat(first()).isEqualTo(position);
+      assertThat(groups.lanes.size()).isLessThanOrEqualTo(MessageGroups.MIN_FREE_GROUPS + 1_000);
+      deliver(position, consumer(1));
+      release(position, false);
+    }
+    assertThat(groups.lanes).isEmpty();
   }
 }

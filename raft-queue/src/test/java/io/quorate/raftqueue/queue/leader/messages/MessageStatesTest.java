@@ -57,7 +57,7 @@ class MessageStatesTest implements MessageStates.Source {
   @Test
   void deliversOnlyAReadyMessage() {
     check(
-        at -> states.deliver(messages, at, delivery, false),
+        at -> states.deliver(messages, at, delivery),
         State.UNACKED,
         EnumSet.of(State.READY),
         EnumSet.complementOf(EnumSet.of(State.GONE)));
@@ -92,7 +92,7 @@ class MessageStatesTest implements MessageStates.Source {
   @Test
   void doesNotOfferAReclaimedMessageWhoseRequeueDelaysIt() {
     long position = add(State.READY);
-    states.deliver(messages, states.firstReady(messages), delivery, false);
+    states.deliver(messages, states.firstReady(messages), delivery);
     states.reclaim(messages, position);
     messages.setValue(Column.READY_AT, position, 2 * NOW_MS);
 
@@ -186,7 +186,7 @@ class MessageStatesTest implements MessageStates.Source {
     states.onEnqueued(messages, position);
     switch (state) {
       case READY, DELAYED -> {}
-      case UNACKED -> states.deliver(messages, position, delivery, false);
+      case UNACKED -> states.deliver(messages, position, delivery);
       case LEAVING -> states.drop(messages, position);
       case HELD -> states.onHeld(messages, position, true);
       case LETTER -> {

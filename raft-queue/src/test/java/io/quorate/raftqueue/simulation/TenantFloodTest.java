@@ -1,0 +1,205 @@
+package io.quorate.raftqueue.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.log.v1.Enqueue;
+import io.quorate.log.v1.Operation;
+import io.quorate.message.v1.Delivery;
+import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.message.ConsumerHandle;
+import io.quorate.raftqueue.api.message.ConsumerOptions;
+import io.quorate.raftqueue.api.message.DeliveryListener;
+import io.quorate.raftqueue.api.message.Outcome;
+import io.quorate.raftqueue.api.stats.QueueTenants;
+import io.quorate.raftqueue.client.ShardClient;
+import io.quorate.raftqueue.shard.KeyBudget;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A leader with more messages of one tenant or group than one search passes. */
+class TenantFloodTest {
+  private static final QueueRef QUEUE = new QueueRef(1, SimRaft.SHARD);
+  private static final Map<String, Object> TENANTS = Map.of("x-tenant-key", "routing-key");
+  private static final int FLOOD = 25_000;
+
+  private final SteppedShard shard = new SteppedShard(Set.of(1), false, event -> {});
+  private int refused;
+
+  private final class Worker implements DeliveryListener {
+    final List<Delivery> received = new ArrayList<>();
+    final ConsumerHandle handle;
+
+    Worker(boolean isAutoAck) {
+      CompletableFuture<ConsumerHandle> started =
+          client()
+              .consume(
+                  QUEUE,
+                  new ConsumerOptions(isAutoAck, false, 0, 0, Long.MAX_VALUE, false, 0),
+                  this);
+      settle();
+      assertThat(started).isCompleted();
+      handle = started.join();
+    }
+
+    List<Long> take(int count) {
+      int before = received.size();
+      handle.grant(count, 0);
+      settle();
+      return received.stream().skip(before).map(Delivery::getPosition).toList();
+    }
+
+    @Override
+    public void onDeliveries(List<Delivery> deliveries) {
+      received.addAll(deliveries);
+    }
+
+    @Override
+    public void onQueueDeleted() {
+      throw new AssertionError("the queue is deleted");
+    }
+  }
+
+  private ShardClient client() {
+    return shard.frontend(1).client;
+  }
+
+  private void start(Map<String, Object> arguments) {
+    shard.declareWith(arguments);
+    attach();
+  }
+
+  private void attach() {
+    settle();
+    shard.frontend(1).connect();
+    settle();
+    shard.endTimeout(SteppedShard.RECONNECT_GRACE);
+    settle();
+  }
+
+  private void settle() {
+    shard.settle();
+    while (shard.timeouts().contains(1L)) { // a search goes on
+      shard.endTimeout(1);
+      shard.settle();
+    }
+  }
+
+  private void publish(int tenant, int count) {
+    for (int i = 1; i <= count; i++) {
+      Enqueue.Builder enqueue = Enqueue.newBuilder().addQueueIds(1).setGroup(tenant);
+      enqueue.getMessageBuilder().setRoutingKey("tenant " + tenant);
+      client().publish(enqueue, 1, outcome -> refused += outcome == Outcome.REJECTED ? 1 : 0);
+      if (i % 200 == 0 || i == count) {
+        settle();
+      }
+    }
+  }
+
+  /** The consumers are lost with their node. */
+  private void failOver() {
+    shard.loseLeadership();
+    shard.restart(1);
+    shard.becomeLeader(shard.term() + 1);
+    attach();
+    shard.endTimeout(SteppedShard.SLOW_HANDOVER_TIMEOUT);
+    settle();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"tenants", "groups", "tenants without acks"})
+  void aFailoverFlagsWhatWasDeliveredAndLittleOfTheFlood(String kind) {
+    start(kind.equals("groups") ? Map.of("x-message-groups", true) : TENANTS);
+    publish(1, FLOOD);
+    publish(2, 3);
+    Worker lost = new Worker(false);
+    assertThat(lost.take(4)).containsExactly(1L, FLOOD + 1L, 2L, FLOOD + 2L);
+    publish(3, 1);
+    assertThat(lost.take(1)).containsExactly(FLOOD + 4L);
+
+    failOver();
+    publish(4, 1);
+    Worker next = new Worker(kind.endsWith("without acks"));
+
+    assertThat(next.take(2 * FLOOD)).hasSize(FLOOD + 5);
+    assertThat(next.received.stream().filter(Delivery::getRedelivered).map(Delivery::getPosition))
+        .contains(1L, 2L, FLOOD + 1L, FLOOD + 2L, FLOOD + 4L)
+        .doesNotContain(FLOOD + 5L)
+        .hasSizeLessThan(FLOOD / 100);
+  }
+
+  @Test
+  void aSmallTenantWaitsForNoSecondEntry() {
+    start(TENANTS);
+    Worker worker = new Worker(false);
+    publish(1, FLOOD);
+    worker.take(2);
+    publish(2, 1);
+
+    assertThat(worker.take(1)).containsExactly(FLOOD + 1L);
+    assertThat(shard.committed().stream().map(Operation::getDeliveryWatermark))
+        .noneMatch(marks -> marks.getMarkedPositionsList().contains(FLOOD + 1L));
+  }
+
+  @Test
+  void belowLevel5TheLogHasNeitherTenantsNorMarks() {
+    shard.level = 4;
+    start(TENANTS);
+    publish(1, 100);
+    publish(2, 1);
+    assertThat(new Worker(false).take(2)).containsExactly(1L, 2L);
+
+    shard.useSettings(Simulation.MESSAGE_GROUPS);
+    publish(3, 1);
+    assertThat(new Worker(false).take(1)).containsExactly(102L);
+    assertThat(shard.committed())
+        .allMatch(one -> one.getDeliveryWatermark().getMark() == 0)
+        .flatMap(one -> one.getEnqueue().getPlacementsList())
+        .allMatch(placement -> placement.getTenant() == 0 && placement.getDeliveryMark() == 0);
+  }
+
+  @Test
+  void aDrainAndTheListOfTenantsWaitUntilANewLeaderHasSortedTheFlood() {
+    start(TENANTS);
+    publish(1, FLOOD);
+    publish(2, 1);
+    failOver();
+    Worker worker = new Worker(false);
+    worker.handle.grant(2, 0);
+    var drained = worker.handle.drain();
+    settle();
+    assertThat(drained).isCompleted();
+    assertThat(worker.received).hasSize(2);
+
+    failOver();
+    CompletableFuture<QueueTenants> listed = client().requests().tenants(QUEUE, 1);
+    settle();
+    assertThat(listed).isCompleted();
+    assertThat(listed.join().count()).isEqualTo(2);
+    assertThat(listed.join().largest())
+        .singleElement()
+        .extracting(QueueTenants.Tenant::name, QueueTenants.Tenant::ready)
+        .containsExactly("tenant 1", (long) FLOOD);
+  }
+
+  @Test
+  void aFloodThatUsesUpTheMemoryForKeysLeavesRoomForSmallTenants() {
+    shard.keyBudget = new KeyBudget(() -> 512 << 10, shard);
+    start(TENANTS);
+    publish(1, FLOOD);
+    assertThat(refused).isBetween(FLOOD / 2, FLOOD - 5_000);
+
+    refused = 0;
+    publish(2, 20);
+    assertThat(refused).isZero();
+    for (int tenant = 3; tenant < 200; tenant++) {
+      publish(tenant, 1);
+    }
+    assertThat(refused).as("the number of tenants is bounded too").isBetween(100, 190);
+  }
+}
