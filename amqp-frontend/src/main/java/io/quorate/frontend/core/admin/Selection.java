@@ -5,9 +5,8 @@ import io.quorate.frontend.message.DeathOrigin;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.PeekedMessage;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.TenantSettings;
 import io.quorate.raftqueue.api.message.Selector;
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,12 +25,11 @@ record Selection(Selector selector, QueueDefinition queue) {
         && (source == null || source.equals(sourceOf(peeked)));
   }
 
-  /** The number 7 and the text "7" are one tenant or group, so they are one value here too. */
+  /**
+   * A value counts as the list of tenants shows it, so that a name from there finds its messages.
+   */
   private boolean isWanted(@Nullable Object value) {
-    String wanted = String.valueOf(selector.headerValue());
-    return value instanceof byte[] octets
-        ? Arrays.equals(octets, wanted.getBytes(StandardCharsets.UTF_8))
-        : value != null && wanted.equals(value.toString());
+    return value != null && TenantSettings.show(value).equals(selector.headerValue());
   }
 
   /** The queue to which a retry would return the message. */
