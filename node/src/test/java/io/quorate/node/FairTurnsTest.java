@@ -1,5 +1,6 @@
 package io.quorate.node;
 
+import static io.quorate.node.NodeFixture.awaitAsserted;
 import static io.quorate.testing.Polling.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -65,10 +66,12 @@ class FairTurnsTest extends ThreeNodeFixture {
   }
 
   /** At least one of the two transfers changes the leader. */
-  private void changeLeader(String queue) {
+  private void changeLeader(String queue) throws Exception {
     int shard = shardOf(queue);
-    quorate.succeed("shard transfer-leader " + shard + " 2");
-    quorate.succeed("shard transfer-leader " + shard + " 3");
+    for (int node = 2; node <= 3; node++) {
+      quorate.succeed("shard transfer-leader " + shard + " " + node);
+      awaitAsserted(() -> quorate.succeed("queue show " + queue));
+    }
   }
 
   private static String next(BlockingQueue<Delivery> received) throws Exception {

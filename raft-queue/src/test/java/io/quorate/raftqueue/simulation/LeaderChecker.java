@@ -240,7 +240,7 @@ final class LeaderChecker {
       tenants.onSent(message, epoch, sim.time().now() - leadingSince < graceUs);
     }
     if (first && sender.equals(epoch)) {
-      tenants.onFirstSent(message, to);
+      tenants.onFirstSent(message, to, receiver.autoAck());
     }
     sim.check(first || redelivered, tag, "delivered again without the flag redelivered");
     sim.check(

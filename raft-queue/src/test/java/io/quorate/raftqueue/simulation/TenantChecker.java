@@ -105,20 +105,22 @@ final class TenantChecker {
 
   /**
    * The messages of one turn reach several nodes in any order. So a later message counts only if it
-   * went to the same consumer, or if the tenant has one message at a time.
+   * went to the same consumer, or if the tenant has one message at a time. One without an ack is
+   * sent when it has left, and so in the same turn as the next.
    */
-  void onFirstSent(TrackedMessage message, String to) {
+  void onFirstSent(TrackedMessage message, String to, boolean isAutoAck) {
     QueueSettings settings = sim.queueSettings(message.queue);
     TenantSettings caps = settings.tenants();
     if (caps == null || settings.maxPriority() > 0 || message.readyAtMs != 0) {
       return;
     }
+    boolean isAlone = caps.maxUnacked() == 1 && !isAutoAck;
     for (TrackedMessage other : messages.of(message.queue)) {
       sim.check(
           !other.routingKey.equals(message.routingKey)
               || other.position < message.position
               || other.timesSent == 0
-              || (caps.maxUnacked() > 1 && (!to.equals(other.lastSentTo) || other.timesSent > 1)),
+              || (!isAlone && (!to.equals(other.lastSentTo) || other.timesSent > 1)),
           message.tag(),
           "sent after %s of the same tenant",
           other.payload);
