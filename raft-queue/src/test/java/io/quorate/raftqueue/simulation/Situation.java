@@ -6,7 +6,7 @@ package io.quorate.raftqueue.simulation;
  */
 enum Situation {
   /** The leader knows no dead-letter exchange of that queue, so it must let nothing expire. */
-  NEW_LEADER_HAS_EXPIRED_MESSAGE_OF_DELETED_QUEUE(2),
+  NEW_LEADER_HAS_EXPIRED_MESSAGE_OF_DELETED_QUEUE(Features.FIRST_WITH_TENANTS + 13),
 
   /** The leader has accepted the consumer, and deletes the queue during the last checks. */
   TIMED_OUT_CONSUMER_IS_LAST_OF_AUTO_DELETE_QUEUE(5242),
