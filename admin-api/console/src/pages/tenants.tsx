@@ -1,10 +1,12 @@
 import { useState } from 'preact/hooks'
 import { ApiError, type Item, useRead } from '../data/api'
 import { count, duration, plural } from '../format'
-import { Badge, Problem, Section, Table } from '../ui'
+import { Problem, Section, Table } from '../ui'
 import { messagesLink } from './messages/selector'
 
 type Tenant = Item<'ListTenantsResponse', 'tenants'>
+
+const capsOf = ({ held_by, full }: Tenant) => [held_by, full && 'tenant-max-length'].filter(Boolean)
 
 function Name({ vhost, queue, tenant: { name, without_key, selector } }: { vhost: string; queue: string; tenant: Tenant }) {
   const text = name ? <bdi>{name}</bdi> : <i>{name === '' ? 'empty name' : without_key ? 'without key' : 'name unknown'}</i>
@@ -31,11 +33,11 @@ export function Tenants({ vhost, queue }: { vhost: string; queue: string }) {
           keyOf={(one) => one.key}
           empty="No tenant has ready or unacknowledged messages."
           columns={[
-            { name: 'Tenant', cell: (one) => <Name vhost={vhost} queue={queue} tenant={one} /> },
+            { name: 'Tenant', cell: (one) => <><Name vhost={vhost} queue={queue} tenant={one} /><small class="narrow">{capsOf(one).join(', ')}</small></> },
             { name: 'Ready', number: true, cell: (one) => count(one.ready) },
-            { name: 'Unacked', number: true, wide: true, cell: (one) => count(one.unacked) },
+            { name: 'Unacked', number: true, cell: (one) => count(one.unacked) },
             { name: 'Oldest', number: true, cell: (one) => duration(one.oldest_ms / 1000) },
-            { name: 'Held by', cell: (one) => <>{one.held_by && <Badge>{one.held_by}</Badge>} {one.full && <Badge severity="warning">tenant-max-length</Badge>}</> },
+            { name: 'Held by', wide: true, cell: (one) => capsOf(one).join(', ') },
           ]}
         />
       )}
