@@ -522,8 +522,11 @@ final class Search {
         : route.certain().stream().allMatch(endsThere);
   }
 
-  /** Whether the message can have died in the target before, and not have been rejected since. */
+  /** Whether the message can have died in the target, and not have been rejected since. */
   private boolean canBeCycle(Stay stay, String to, Way way) {
+    if (way != Way.REJECTED && to.equals(stay.queue())) {
+      return true;
+    }
     return way != Way.REJECTED
         && stay.way() != Way.REJECTED
         && stay.way() != Way.PUBLISHED

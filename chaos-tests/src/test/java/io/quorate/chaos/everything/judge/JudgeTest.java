@@ -386,6 +386,15 @@ class JudgeTest {
   }
 
   @Test
+  void aLetterToItsOwnQueueEntersTheTrashWithItsOwnTimeToLive() {
+    Supplier<Planted> cycling = () -> queue(lettersTo("q", "x-message-ttl", 20));
+
+    cycling.get().publish("q", 1, "expiration", 500).salvage("q").isAllowed();
+    cycling.get().publish("q", 1, "expiration", 60_000).salvage("q").isForbidden();
+    cycling.get().publish("q", 1).salvage("q").isForbidden();
+  }
+
+  @Test
   void onlyClientsUseUpTheDeliveryLimit() {
     queue("x-delivery-limit", 1)
         .publish("q", 1)
