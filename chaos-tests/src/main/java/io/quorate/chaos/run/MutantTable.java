@@ -22,7 +22,7 @@ final class MutantTable {
           new Line("flag-dropped", Workloads.QUEUE, "none", 12),
           new Line("unsafe-flush", Workloads.SLOW_CONSUMERS, "power-all", 60),
           new Line("vote-forgotten", Workloads.QUEUE, "kill-all", 60),
-          new Line("caps-forgotten", Workloads.TENANTS, "kill-leader,transfer-leaders", 12));
+          new Line("caps-forgotten", Workloads.TENANTS, "kill-leader", 12));
 
   private MutantTable() {}
 

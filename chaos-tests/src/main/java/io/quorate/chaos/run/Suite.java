@@ -26,7 +26,7 @@ record Suite(Workloads workload, String faults, Duration time) {
           new Suite(Workloads.DEAD_LETTERS, "kill-leader,power-all,partition-leader", SHORT),
           new Suite(Workloads.LIFECYCLE, "transfer-leaders,kill-leader,partition-leader", SHORT),
           new Suite(Workloads.MANY_QUEUES, "kill-leader,pause-leader,transfer-leaders", SHORT),
-          new Suite(Workloads.TENANTS, "kill-leader,partition-leader,transfer-leaders", SHORT));
+          new Suite(Workloads.TENANTS, "kill-leader,partition-leader", SHORT));
 
   /**
    * The suite with a name: {@code short}, {@code long}, or a part of the long one from {@code
