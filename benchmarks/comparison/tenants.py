@@ -63,7 +63,7 @@ class Rows:
         steps = {
             ("interleaved",): lambda: self._drain_in_turns("interleaved", side, 1),
             ("blocks",): lambda: self._drain_in_turns("blocks", side, side),
-            ("many",): lambda: self._drain_in_turns("many", self.count // 10, 1, has_goal=False),
+            ("many",): self._many,
             ("shares",): self._shares,
             ("wait", "failover"): self._behind_a_flood,
         }
@@ -100,10 +100,10 @@ class Rows:
             self._fill_and_drain(arguments, f"-M tenant -N {tenants}", self.count // 5)
 
     def _describe(self, filled: Counts, cost: Cost) -> str:
-        return (f"fills at {self.count / filled['seconds']:,.0f} a second, and drains at {cost.rate():,.0f} with {cost.cpu_us():.1f} µs of CPU time "
+        return (f"fills at {cost.messages / filled['seconds']:,.0f} a second, and drains at {cost.rate():,.0f} with {cost.cpu_us():.1f} µs of CPU time "
                 f"and reads of {cost.times(max(cost.read_bytes, cost.disk_bytes)):.1f} times its bytes")
 
-    def _drain_in_turns(self, name: str, tenants: int, block: int, has_goal: bool = True) -> None:
+    def _drain_in_turns(self, name: str, tenants: int, block: int) -> None:
         """The plain backlog has the same messages, in a queue without the key."""
         marks = f"-M tenant -N {tenants} -B {block}"
         if not self.plain_rate:
@@ -112,8 +112,14 @@ class Rows:
             self._say("plain", f"a queue without the key {self._describe(filled, cost)}")
         filled, cost = self._fill_and_drain(WITH_TENANTS, marks, self.count)
         share = cost.rate() / self.plain_rate
-        goal = f", goal {LEAST_RATE} {judge(share >= LEAST_RATE)}" if has_goal else ""
-        self._say(name, f"a queue with {tenants:,} tenants {self._describe(filled, cost)}: {share:.2f} of the plain rate{goal}")
+        self._say(name, f"a queue with {tenants:,} tenants {self._describe(filled, cost)}: {share:.2f} of the plain rate, "
+                  f"goal {LEAST_RATE} {judge(share >= LEAST_RATE)}")
+
+    def _many(self) -> None:
+        """The memory for keys of this heap has no room for a third message of each of 100,000 tenants."""
+        tenants = self.count // 10
+        filled, cost = self._fill_and_drain(WITH_TENANTS, f"-M tenant -N {tenants}", 2 * tenants)
+        self._say("many", f"a queue with two messages of each of {tenants:,} tenants {self._describe(filled, cost)}")
 
     # ---- workers
 
