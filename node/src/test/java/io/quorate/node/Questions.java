@@ -63,7 +63,7 @@ final class Questions implements AutoCloseable {
   record Answer(Outcome outcome, JsonElement body, String error) {}
 
   private static final Pattern READING =
-      Pattern.compile("list|show|status|peek|offsets|find|top|audit|doctor|problems|map");
+      Pattern.compile("list|show|status|peek|offsets|tenants|find|top|audit|doctor|problems|map");
 
   /** The other commands change something, or write or read files. */
   private static final Pattern NOT_READING =
@@ -158,9 +158,9 @@ final class Questions implements AutoCloseable {
   }
 
   Answer send(String method, String path) throws Exception {
-    // HTTP shows messages only to a user.
+    // HTTP shows messages, and the names of their tenants, only to a user.
     String login =
-        path.endsWith("/orders/messages")
+        path.matches(".*/orders/(messages|tenants)")
             ? NodeFixture.basic("guest:guest")
             : Credentials.OPERATOR + key.token(System.currentTimeMillis());
     HttpResponse<String> reply =
