@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class MessageIndex {
 
+  /** A smaller tree is searched quickly, and most queues need no {@link #shortcuts}. */
+  private static final int MIN_CHUNKS_FOR_SHORTCUTS = 16;
+
   private final TreeMap<Long, Chunk> chunks = new TreeMap<>();
 
   private final TreeMap<Long, Chunk> resident = new TreeMap<>();
@@ -22,6 +25,15 @@ final class MessageIndex {
   private @Nullable Chunk recent;
 
   private @Nullable Chunk tail;
+
+  /**
+   * Chunks that were found before, each at its {@link #shortcutOf}. Turns and delays meet another
+   * chunk with each message, and a search of a large tree misses the processor's cache at most of
+   * its levels. It has at most four places for each chunk.
+   */
+  private @Nullable Chunk @Nullable [] shortcuts;
+
+  private int searches;
 
   int size() {
     return chunks.size();
@@ -42,16 +54,62 @@ final class MessageIndex {
 
   /** The chunk whose span includes a position, or null. */
   @Nullable Chunk find(long position) {
-    Chunk chunk = recent;
-    if (chunk != null && position >= chunk.first && position < chunk.limit()) {
-      return chunk;
+    if (spans(recent, position)) {
+      return recent;
     }
-    Map.Entry<Long, Chunk> entry = chunks.floorEntry(position);
-    if (entry == null || position >= entry.getValue().limit()) {
+    Chunk chunk = byShortcut(position);
+    if (chunk == null) {
+      chunk = search(position);
+    }
+    if (chunk != null) {
+      recent = chunk;
+    }
+    return chunk;
+  }
+
+  private static boolean spans(@Nullable Chunk chunk, long position) {
+    return chunk != null && position >= chunk.first && position < chunk.limit();
+  }
+
+  private static int shortcutOf(long first, int places) {
+    return (int) (first / Chunk.SIZE) & (places - 1);
+  }
+
+  /** A chunk begins less than {@link Chunk#SIZE} before each position, so two places are enough. */
+  private @Nullable Chunk byShortcut(long position) {
+    if (shortcuts == null) {
       return null;
     }
-    recent = entry.getValue();
-    return recent;
+    Chunk chunk = shortcuts[shortcutOf(position, shortcuts.length)];
+    if (spans(chunk, position)) {
+      return chunk;
+    }
+    chunk = shortcuts[shortcutOf(position - Chunk.SIZE, shortcuts.length)];
+    return spans(chunk, position) ? chunk : null;
+  }
+
+  private @Nullable Chunk search(long position) {
+    searches++;
+    Chunk chunk = upTo(position);
+    if (chunk == null || position >= chunk.limit()) {
+      return null;
+    }
+    if (size() >= MIN_CHUNKS_FOR_SHORTCUTS && (shortcuts == null || shortcuts.length < size())) {
+      shortcuts = new Chunk[2 * Integer.highestOneBit(size())];
+    }
+    setShortcut(chunk.first, chunk);
+    return chunk;
+  }
+
+  private void setShortcut(long first, @Nullable Chunk chunk) {
+    if (shortcuts != null) {
+      shortcuts[shortcutOf(first, shortcuts.length)] = chunk;
+    }
+  }
+
+  /** How often {@link #find} has searched the tree. */
+  int searches() {
+    return searches;
   }
 
   /** The chunk that begins at a position, or null. */
@@ -93,6 +151,10 @@ final class MessageIndex {
   void remove(Chunk chunk) {
     chunks.remove(chunk.first);
     resident.remove(chunk.first);
+    setShortcut(chunk.first, null);
+    if (shortcuts != null && shortcuts.length > 4 * size()) {
+      shortcuts = null;
+    }
     if (recent == chunk) {
       recent = null;
     }
@@ -118,6 +180,7 @@ final class MessageIndex {
     }
     Chunk copy = chunk.copy();
     chunks.put(copy.first, copy);
+    setShortcut(copy.first, copy);
     if (copy.resident) {
       resident.put(copy.first, copy);
     }

@@ -47,6 +47,37 @@ class MessageIndexTest {
     return store.createQueue(1, Long.MAX_VALUE);
   }
 
+  /** Tenants have published in blocks, and snapshots make copies of their chunks. */
+  @Test
+  void turnsSearchForEachChunkOnlyAFewTimes() {
+    int tenants = 200;
+    int each = 300;
+    QueueMessages queue = queue(new MessageStore(new NoPages()));
+    Message message = message(0);
+    for (long position = 1; position <= tenants * each; position++) {
+      queue.add(position, message, Totals.sizeOf(message), 0);
+    }
+    int chunks = queue.index().size();
+
+    for (int round = 1; round <= each; round++) {
+      if (round % 50 == 0) {
+        assertThat(queue.index().capture()).isNotEmpty();
+      }
+      for (long position = round; position <= tenants * each; position += each) {
+        assertThat(queue.remove(position)).isTrue();
+      }
+      for (long position = round; round < each && position < tenants * each; position += each) {
+        Chunk next = queue.index().find(position + 1);
+        assertThat(next).isNotNull().isSameAs(queue.index().upTo(position + 1));
+      }
+    }
+
+    assertThat(queue.index().searches()).isLessThan(5 * chunks);
+    for (long position = 1; position <= tenants * each; position += Chunk.SIZE) {
+      assertThat(queue.index().find(position)).isSameAs(queue.index().at(position));
+    }
+  }
+
   @Property(tries = 500, edgeCases = EdgeCasesMode.NONE)
   void behavesAsATreeMap(@ForAll("moves") List<Move> moves) {
     MessageStore store = new MessageStore(new NoPages());
