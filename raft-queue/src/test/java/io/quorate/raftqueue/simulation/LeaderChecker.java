@@ -175,6 +175,7 @@ final class LeaderChecker {
     message.autoAcked = receiver.autoAck();
     message.lastSentBy = sender;
     message.lastSentTo = to;
+    message.wasSentWithoutAck = receiver.autoAck();
     message.requeuesWhenSent = message.requeues;
     message.sentBy.put(to, sender);
     message.movesWhenSent.put(to, message.moves());

@@ -116,11 +116,13 @@ final class TenantChecker {
     }
     boolean isAlone = caps.maxUnacked() == 1 && !isAutoAck;
     for (TrackedMessage other : messages.of(message.queue)) {
+      // All gets of a node share a name, but one with an ack and one without are two receivers.
+      boolean isSameReceiver = to.equals(other.lastSentTo) && isAutoAck == other.wasSentWithoutAck;
       sim.check(
           !other.routingKey.equals(message.routingKey)
               || other.position < message.position
               || other.timesSent == 0
-              || (!isAlone && (!to.equals(other.lastSentTo) || other.timesSent > 1)),
+              || (!isAlone && (!isSameReceiver || other.timesSent > 1)),
           message.tag(),
           "sent after %s of the same tenant",
           other.payload);

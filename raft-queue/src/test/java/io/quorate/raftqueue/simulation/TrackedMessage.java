@@ -75,6 +75,7 @@ final class TrackedMessage {
   int timesReceived;
   String lastSentBy = "";
   String lastSentTo = "";
+  boolean wasSentWithoutAck;
 
   /** The leadership that sent it last, and the moves then, by receiver. */
   final Map<String, String> sentBy = new HashMap<>();
