@@ -42,7 +42,7 @@ public final class DeliveryCaps extends LimitedDispatch {
   /** They last as long as this leader, whatever becomes of the tenants' messages. */
   public TenantRates rates() {
     if (rates == null) {
-      rates = new TenantRates(queue::nanoTime, beganNanos, mayHaveDelivered);
+      rates = new TenantRates(queue::nanoTime, queue::schedule, beganNanos, mayHaveDelivered);
     }
     return rates;
   }

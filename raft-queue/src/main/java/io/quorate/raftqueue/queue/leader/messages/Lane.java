@@ -42,8 +42,11 @@ final class Lane {
   /** Of a group: its messages that wait for their retries; null if there is none. */
   @Nullable ReadyPositions retries;
 
-  /** Of a tenant: whether its rate holds it back. */
+  /** Of a tenant: whether its rate holds its ready messages back. */
   boolean awaitsRate;
+
+  /** While it {@link #awaitsRate}, the time of its bucket in {@link TenantRates}. */
+  long usedUpToNanos;
 
   Lane(long id, long turn) {
     this.id = id;
@@ -56,6 +59,6 @@ final class Lane {
   }
 
   boolean isUnused() {
-    return ready.count() == 0 && unacked == 0 && retries == null && !awaitsRate;
+    return ready.count() == 0 && unacked == 0 && retries == null;
   }
 }

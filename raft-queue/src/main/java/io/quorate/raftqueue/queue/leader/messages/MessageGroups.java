@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The message groups of one queue ({@code x-message-groups}). While a consumer has a message of a
  * group, it alone receives the next ones. While a message waits for its retry, its group is paused:
- * nobody receives the later ones. The messages without a group share a lane that is always free.
+ * nobody receives the later ones. The messages without a group share a lane that is always free,
+ * and no later message overtakes them.
  */
 final class MessageGroups extends QueueLanes {
 
@@ -54,7 +55,7 @@ final class MessageGroups extends QueueLanes {
   @Override
   Object receiver(Lane group) {
     if (group.id == 0) {
-      return ANY;
+      return IN_ORDER;
     } else if (group.retries != null && group.retries.oldest() < group.next()) {
       return NOBODY;
     } else if (group.consumer != null) {
@@ -67,8 +68,19 @@ final class MessageGroups extends QueueLanes {
 
   @Override
   boolean hasRoom() {
-    return listedFor(ANY).size() < MIN_FREE_GROUPS + messages.count() / MESSAGES_PER_FREE_GROUP
-        && listedFor(UNKNOWN).size() < MAX_UNKNOWN_GROUPS;
+    return !hasTimesTheBounds(1);
+  }
+
+  /** Twice the bound, so that a search begins again only after many messages have returned. */
+  @Override
+  boolean isCrowded() {
+    return hasTimesTheBounds(2);
+  }
+
+  private boolean hasTimesTheBounds(int times) {
+    long maxFree = MIN_FREE_GROUPS + messages.count() / MESSAGES_PER_FREE_GROUP;
+    return listedFor(ANY).size() >= times * maxFree
+        || listedFor(UNKNOWN).size() >= times * MAX_UNKNOWN_GROUPS;
   }
 
   @Override

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * longest. {@link Tenants} and {@link MessageGroups} say who may receive from a lane.
  *
  * <p>Invariant: each ready message before {@code cursor} is in its lane, and each lane with such a
- * message is in {@code receivers}. A lane can also have a message that has gone without notice.
+ * message is in {@code receivers}. A lane can also have a message that has gone without notice, or
+ * one that the cursor has moved back before. It drops such a message when that is next.
  */
 abstract class QueueLanes {
 
@@ -45,6 +46,9 @@ abstract class QueueLanes {
 
   /** Receives from a lane that goes on after an ack or a short time. */
   static final Object LATER = new Object();
+
+  /** Receives from the one lane that has no turn: it takes the turns of younger messages. */
+  static final Object IN_ORDER = new Object();
 
   final QueueMessages messages;
   final Map<Long, Lane> lanes = new HashMap<>();
@@ -80,6 +84,11 @@ abstract class QueueLanes {
   /** Whether further messages are sorted into their lanes, each of which takes memory. */
   boolean hasRoom() {
     return true;
+  }
+
+  /** Whether a message that is ready again makes no lane. Then {@link #hasRoom} is false too. */
+  boolean isCrowded() {
+    return false;
   }
 
   /** Lists lanes again whose wait has ended by itself. Returns how many. */
@@ -141,7 +150,9 @@ abstract class QueueLanes {
   }
 
   final void onReady(long position) {
-    if (position < cursor) {
+    if (position < cursor && isCrowded() && find(position) == null) {
+      cursor = position; // the search returns to it when lanes have ended
+    } else if (position < cursor) {
       Lane lane = laneOf(position);
       lane.ready.add(entryOf(position));
       list(lane);
@@ -172,9 +183,18 @@ abstract class QueueLanes {
   /** A lane has had its turn. */
   void onDelivered(long position, Consumer consumer, boolean isWorking) {
     Lane lane = laneOf(position);
+    endTurn(lane);
+    onTaken(position, consumer, isWorking);
+    Lane waiting = takesTurns && lane.receiver == IN_ORDER ? nextInTurn() : null;
+    if (waiting != null && lane.ready.first() < waiting.ready.first()) {
+      endTurn(waiting); // or the lanes with older messages would wait behind it
+      list(waiting);
+    }
+  }
+
+  private void endTurn(Lane lane) {
     unlist(lane);
     lane.turn = ++turns;
-    onTaken(position, consumer, isWorking);
   }
 
   /** A consumer or a transaction has a message, which another one may have had before. */
@@ -233,12 +253,16 @@ abstract class QueueLanes {
 
   void onHolderRemoved(Lane lane) {}
 
+  /** A lane has no ready message. */
+  void onEmpty(Lane lane) {}
+
   // ---- the order of the lanes
 
   /** Updates the place of a lane after a change, and forgets it if it has nothing left. */
   final void list(Lane lane) {
     if (lane.ready.count() == 0) {
       unlist(lane);
+      onEmpty(lane);
       if (lane.isUnused()) {
         lanes.remove(lane.id);
       }
@@ -293,7 +317,7 @@ abstract class QueueLanes {
         if (ended == 0) {
           return -1;
         }
-      } else if (!isReady.test(next.next())) {
+      } else if (next.next() >= cursor || !isReady.test(next.next())) {
         next.ready.remove(next.ready.first());
         list(next);
       } else if (confirm(next)) {
@@ -304,6 +328,14 @@ abstract class QueueLanes {
   }
 
   private @Nullable Lane nextLane() {
+    Lane next = nextInTurn();
+    TreeSet<Lane> inOrder = receivers.get(IN_ORDER);
+    return inOrder != null && (next == null || inOrder.first().ready.first() < next.ready.first())
+        ? inOrder.first()
+        : next;
+  }
+
+  private @Nullable Lane nextInTurn() {
     Lane next = null;
     for (Map.Entry<Object, TreeSet<Lane>> entry : receivers.entrySet()) {
       if (!entry.getValue().isEmpty() && mayReceive(entry.getKey())) {
@@ -321,11 +353,11 @@ abstract class QueueLanes {
   /**
    * Guesses the next messages, also of the lanes that only wait for a consumer or a cap. All
    * consumers are taken to be equally fast, so a round of one with few lanes is short. But free
-   * lanes come first, and make every round longer.
+   * lanes come first, and make every round longer. A lane without a turn gets half of the guess.
    */
   final LongSupplier upcoming() {
     LaneGuess guess = new LaneGuess(takesTurns);
-    double consumers = Math.max(1, receivers.size() - 1);
+    double consumers = Math.max(1, receivers.size() - 1 - listedFor(IN_ORDER).size());
     double shortest = listedFor(ANY).size() / consumers;
     receivers.forEach(
         (receiver, listed) -> {
@@ -333,6 +365,8 @@ abstract class QueueLanes {
             guess.add(listed, Math.max(shortest, listed.size()));
           } else if (receiver == ANY || receiver == LATER) {
             guess.add(listed, lanes.size() / consumers);
+          } else if (receiver == IN_ORDER) {
+            guess.add(listed, 1 / consumers);
           }
         });
     return guess;

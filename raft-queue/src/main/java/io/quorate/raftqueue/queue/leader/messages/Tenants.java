@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.TreeSet;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -29,8 +30,6 @@ public final class Tenants extends QueueLanes {
   public record Backlog(
       long id, int ready, int unacked, long oldest, long newest, @Nullable QueueArgument cap) {}
 
-  private record Wait(long usedUpToNanos, Lane tenant) {}
-
   /** All tenants can get a token at the same time, and a search takes only so many in each step. */
   private static final int MAX_ENDED_WAITS = 16;
 
@@ -38,9 +37,14 @@ public final class Tenants extends QueueLanes {
       Comparator.<Lane>comparingLong(tenant -> (long) tenant.ready.count() + tenant.unacked)
           .thenComparingLong(tenant -> tenant.id);
 
+  private static final Comparator<Lane> BY_NEXT_TOKEN =
+      (one, other) ->
+          one.usedUpToNanos != other.usedUpToNanos
+              ? Long.signum(one.usedUpToNanos - other.usedUpToNanos)
+              : Long.compare(one.id, other.id);
+
   private final TenantRates rates;
-  private final PriorityQueue<Wait> waits =
-      new PriorityQueue<>((one, other) -> Long.signum(one.usedUpToNanos() - other.usedUpToNanos()));
+  private final TreeSet<Lane> waits = new TreeSet<>(BY_NEXT_TOKEN);
   private TenantSettings caps;
 
   Tenants(QueueMessages messages, LongPredicate isReady, TenantSettings caps, TenantRates rates) {
@@ -67,7 +71,8 @@ public final class Tenants extends QueueLanes {
   boolean confirm(Lane tenant) {
     if (lacksToken(tenant)) {
       tenant.awaitsRate = true;
-      waits.add(new Wait(rates.usedUpToNanos(tenant.id), tenant));
+      tenant.usedUpToNanos = rates.usedUpToNanos(tenant.id);
+      waits.add(tenant);
     }
     list(tenant);
     return tenant.receiver == ANY;
@@ -82,18 +87,30 @@ public final class Tenants extends QueueLanes {
   int endWaits() {
     int ended = 0;
     for (; ended < MAX_ENDED_WAITS && nanosToNextToken() <= 0; ended++) {
-      Lane tenant = waits.remove().tenant();
-      tenant.awaitsRate = false;
+      Lane tenant = waits.first();
+      endWait(tenant);
       list(tenant);
     }
     return ended;
+  }
+
+  @Override
+  void onEmpty(Lane tenant) {
+    if (tenant.awaitsRate) {
+      endWait(tenant);
+    }
+  }
+
+  private void endWait(Lane tenant) {
+    waits.remove(tenant);
+    tenant.awaitsRate = false;
   }
 
   /** Returns {@code Long.MAX_VALUE} if no tenant waits for its rate. */
   long nanosToNextToken() {
     return waits.isEmpty()
         ? Long.MAX_VALUE
-        : rates.nanosToToken(waits.element().usedUpToNanos(), caps.deliveryIntervalNanos());
+        : rates.nanosToToken(waits.first().usedUpToNanos, caps.deliveryIntervalNanos());
   }
 
   @Override

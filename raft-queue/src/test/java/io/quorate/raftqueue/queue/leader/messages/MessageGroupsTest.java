@@ -22,11 +22,14 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class MessageGroupsTest {
 
@@ -95,11 +98,13 @@ class MessageGroupsTest {
 
   /**
    * The plain rule: the first ready message of a group that no consumer has, or one that can
-   * receive. Of those groups, one with the fewest unacknowledged messages.
+   * receive. Of those groups, one with the fewest unacknowledged messages. An older message without
+   * a group takes its place.
    */
   private List<Long> expected() {
     Set<Long> seen = new HashSet<>();
     TreeMap<Integer, List<Long>> byLoad = new TreeMap<>();
+    long ungrouped = Long.MAX_VALUE;
     for (long at = messages.firstFrom(0); at >= 0; at = messages.firstFrom(at + 1)) {
       long group = messages.value(Column.KEY, at);
       if (unacked.containsKey(at) || !seen.add(group)) {
@@ -110,11 +115,17 @@ class MessageGroupsTest {
               .filter(entry -> messages.value(Column.KEY, entry.getKey()) == group)
               .map(Map.Entry::getValue)
               .toList();
-      if (group == 0 || (holders.isEmpty() ? at > unknownUpTo : holders.get(0).canReceive())) {
+      if (group == 0) {
+        ungrouped = at;
+      } else if (holders.isEmpty() ? at > unknownUpTo : holders.get(0).canReceive()) {
         byLoad.computeIfAbsent(holders.size(), none -> new ArrayList<>()).add(at);
       }
     }
-    return byLoad.isEmpty() ? List.of() : byLoad.firstEntry().getValue();
+    long oldest = ungrouped;
+    if (byLoad.isEmpty()) {
+      return oldest == Long.MAX_VALUE ? List.of() : List.of(oldest);
+    }
+    return byLoad.firstEntry().getValue().stream().map(at -> Math.min(at, oldest)).toList();
   }
 
   @Property(tries = 500)
@@ -249,5 +260,68 @@ class MessageGroupsTest {
       release(position, false);
     }
     assertThat(groups.lanes).isEmpty();
+  }
+
+  private void endDelay(long position) {
+    delayed.remove(position);
+    groups.onReady(position);
+  }
+
+  private long firstAfterSearch() {
+    long first = first();
+    while (first == MessageView.SEARCHING) {
+      first = first();
+    }
+    return first;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void groupsThatFallDueTakeLittleMemoryAndKeepTheirOrder(boolean isBackwards) {
+    int count = 32_000;
+    for (int i = 0; i < 2 * count; i++) {
+      delayed.add(append(1 + i % count));
+    }
+    assertThat(firstAfterSearch()).isEqualTo(-1);
+    for (long i = 1; i <= 2 * count; i++) {
+      endDelay(isBackwards ? 2 * count + 1 - i : i);
+    }
+    assertThat(groups.lanes.size())
+        .isLessThanOrEqualTo(2 * (MessageGroups.MIN_FREE_GROUPS + 1_000));
+
+    Consumer consumer = consumer(1);
+    for (int i = 0; i < 2 * count; i++) {
+      long position = firstAfterSearch();
+      assertThat(position).isPositive();
+      assertThat(position > count && messages.has(position - count)).as("overtakes").isFalse();
+      deliver(position, consumer);
+      release(position, false);
+    }
+    assertThat(groups.lanes).isEmpty();
+  }
+
+  @Test
+  void messagesWithoutAGroupGetTheirShareOfTheWorkers() {
+    for (int group = 1; group <= 100; group++) {
+      append(group);
+      append(0);
+    }
+    for (long position = 1; position <= 20; position++) {
+      deliver(first(), consumer(0));
+    }
+    assertThat(unacked.keySet().stream().filter(at -> messages.value(Column.KEY, at) == 0))
+        .hasSize(10);
+  }
+
+  @Test
+  void anOldGroupKeepsItsTurnsWhileAYoungOneWaitsForMessagesWithoutAGroup() {
+    LongStream.of(1, 1, 1, 0, 0, 0, 2).forEach(this::append);
+    List<Long> delivered = new ArrayList<>();
+    for (long position = first(); position > 0; position = first()) {
+      delivered.add(position);
+      deliver(position, consumer(1));
+      release(position, false);
+    }
+    assertThat(delivered).containsExactly(1L, 4L, 2L, 5L, 3L, 6L, 7L);
   }
 }

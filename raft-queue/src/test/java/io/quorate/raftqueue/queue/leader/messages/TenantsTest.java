@@ -10,6 +10,7 @@ import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.NoPages;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -31,9 +32,10 @@ class TenantsTest {
   private final TreeSet<Long> ready = new TreeSet<>();
   private final List<Long> unacked = new ArrayList<>();
   private long nowNanos;
-  private final Tenants tenants =
-      new Tenants(
-          messages, ready::contains, caps(UNLIMITED, 0), new TenantRates(() -> nowNanos, 0, false));
+  private final ArrayDeque<Runnable> timers = new ArrayDeque<>();
+  private final TenantRates rates =
+      new TenantRates(() -> nowNanos, (task, delayMs) -> timers.add(task), 0, false);
+  private final Tenants tenants = new Tenants(messages, ready::contains, caps(UNLIMITED, 0), rates);
 
   private static TenantSettings caps(long maxUnacked, long intervalNanos) {
     return new TenantSettings(null, maxUnacked, intervalNanos, UNLIMITED);
@@ -155,7 +157,6 @@ class TenantsTest {
 
   @Test
   void aForgottenBucketGivesNoToken() {
-    TenantRates rates = new TenantRates(() -> nowNanos, 0, false);
     assertThat(rates.nanosToToken(rates.usedUpToNanos(1), SECOND)).isNotPositive();
     for (long tenant = 1; tenant <= TenantRates.MAX_BUCKETS + 10; tenant++) {
       rates.take(tenant, SECOND);
@@ -177,5 +178,38 @@ class TenantsTest {
       release(guessed, false);
     }
     assertThat(deliver()).isEqualTo(-1);
+  }
+
+  @Test
+  void aTenantThatAwaitsItsRateEndsWithItsMessages() {
+    tenants.follow(caps(UNLIMITED, SECOND));
+    append(1, 0);
+    release(deliver(), false);
+    long expiring = append(1, 0);
+    assertThat(deliver()).isEqualTo(-1);
+
+    ready.remove(expiring);
+    tenants.onNotReady(expiring);
+    assertThat(tenants.lanes).isEmpty();
+    assertThat(tenants.nanosToNextToken()).isEqualTo(Long.MAX_VALUE);
+    append(1, 0);
+    assertThat(deliver()).as("its rate still holds").isEqualTo(-1);
+  }
+
+  @Test
+  void fullBucketsAreForgottenWithoutFurtherDeliveries() {
+    for (long tenant = 1; tenant <= 25_000; tenant++) {
+      rates.take(tenant, SECOND);
+    }
+    assertThat(timers).hasSize(1);
+    timers.remove().run();
+    assertThat(rates.bucketCount()).isEqualTo(25_000);
+
+    nowNanos += 2 * SECOND;
+    for (int slice = 0; slice < 3; slice++) {
+      timers.remove().run();
+    }
+    assertThat(rates.bucketCount()).isZero();
+    assertThat(timers).isEmpty();
   }
 }
