@@ -228,7 +228,7 @@ public final class LocalDestination implements Destination {
       settingsVersion = catalog.settingsVersion();
       unlimited = queues;
       needsCommits =
-          queues.stream().anyMatch(one -> settings(catalog.queue(one.id())).refusesWhenFull());
+          queues.stream().anyMatch(one -> settings(catalog.queue(one.id())).canRefuseForLength());
     }
   }
 

@@ -29,6 +29,7 @@ import io.quorate.raftqueue.api.stats.QueueWaits;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
@@ -271,6 +272,13 @@ public final class QueueRequests {
     Room.Builder room =
         Room.newBuilder().setMessages(messages).setBytes(bytes).setHasDelayed(hasDelayed);
     return sender.apply(queue, Request.newBuilder().setRoom(room)).thenApply(reply -> null);
+  }
+
+  /** As {@link io.quorate.raftqueue.api.Broker#roomOfTenants}. */
+  public CompletableFuture<Map<Long, Long>> roomOfTenants(QueueRef queue, Set<Long> tenants) {
+    return sender
+        .apply(queue, Request.newBuilder().setRoom(Room.newBuilder().addAllTenants(tenants)))
+        .thenApply(reply -> reply.getTenantRoom().getMessagesMap());
   }
 
   /** Completes when another shard has what this one has for it now. */

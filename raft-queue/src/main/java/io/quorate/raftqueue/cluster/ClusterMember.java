@@ -165,7 +165,7 @@ public final class ClusterMember implements AutoCloseable {
     trash = createTrash(deadLetters);
     self.problems().add(trash.problems());
     diskSampler = createDiskSampler(usableBytes);
-    broker = createBroker(catalog, logins);
+    broker = createBroker(catalog, deadLetters, logins);
     status = createStatus(catalog);
     replicaReadiness =
         new ReplicaReadiness(self.id(), self.groups(), peers.leaders(), self.problems(), status);
@@ -212,12 +212,14 @@ public final class ClusterMember implements AutoCloseable {
         health.diskReports());
   }
 
-  private ClusterBroker createBroker(CatalogParts catalog, LoginBackends logins) {
+  private ClusterBroker createBroker(
+      CatalogParts catalog, DeadLetterFormat format, LoginBackends logins) {
     return new ClusterBroker(
         self.config(),
         self.session(),
         self.clock(),
         catalog.replica(),
+        format,
         catalog.readBarrier()::await,
         shards.clients().byShard(),
         shards.clients().moved(),

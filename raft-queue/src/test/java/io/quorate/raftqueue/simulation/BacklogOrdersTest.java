@@ -14,6 +14,7 @@ import io.quorate.raftqueue.api.message.DeliveryListener;
 import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.api.message.PeekOptions;
 import io.quorate.raftqueue.api.message.PeekResult;
+import io.quorate.raftqueue.api.stats.QueueTenants;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.PagingSettings;
@@ -64,6 +65,7 @@ class BacklogOrdersTest implements SteppedShard.Disk {
     RETRIES,
     REQUEUES,
     MANY_GROUPS,
+    SOME_WITHOUT_GROUP,
     LONG_GROUPS,
     MIXED_TENANTS,
     TENANTS_IN_BLOCKS,
@@ -176,6 +178,30 @@ class BacklogOrdersTest implements SteppedShard.Disk {
     assertThat(received).hasSize(MESSAGES + 1).endsWith(MESSAGES + 1L);
   }
 
+  @Test
+  void listsOfTenantsReadTheirNamesOneAfterTheOther() {
+    random = new Random(1);
+    shard = new SteppedShard(Set.of(1), false, this::onEvent, 0, this);
+    client = shard.frontend(1).client;
+    fill(Order.TENANTS_IN_BLOCKS, false);
+    List<CompletableFuture<QueueTenants>> lists = new ArrayList<>();
+    lists.add(client.requests().tenants(QUEUE, 100));
+    shard.settle();
+    int readsOfOne = diskTasks.size();
+    assertThat(readsOfOne).isPositive();
+
+    for (int i = 0; i < 5; i++) {
+      lists.add(client.requests().tenants(QUEUE, 100));
+    }
+    shard.settle();
+    assertThat(diskTasks).hasSize(readsOfOne);
+    settle();
+    for (CompletableFuture<QueueTenants> list : lists) {
+      assertThat(list).isCompleted();
+      assertThat(list.join().largest()).hasSize(100).allMatch(one -> one.name() != null);
+    }
+  }
+
   @AfterEach
   void closeFiles() {
     pages.close();
@@ -191,7 +217,7 @@ class BacklogOrdersTest implements SteppedShard.Disk {
         switch (order) {
           case PRIORITIES -> Map.of("x-max-priority", 9);
           case EXPIRY -> Map.of("x-dead-letter-exchange", "dead");
-          case MANY_GROUPS, LONG_GROUPS -> Map.of("x-message-groups", true);
+          case MANY_GROUPS, SOME_WITHOUT_GROUP, LONG_GROUPS -> Map.of("x-message-groups", true);
           case MIXED_TENANTS, TENANTS_IN_BLOCKS -> Map.of("x-tenant-key", "routing-key");
           case LAST_VALUES -> Map.of("x-last-value", true);
           default -> Map.of();
@@ -233,6 +259,7 @@ class BacklogOrdersTest implements SteppedShard.Disk {
       case DELAYS -> enqueue.setDelayMs(1 + random.nextInt(SPREAD_MS));
       case EXPIRY -> enqueue.setTtlMs(1 + random.nextInt(SPREAD_MS));
       case MANY_GROUPS -> enqueue.setGroup(1 + random.nextInt(100));
+      case SOME_WITHOUT_GROUP -> enqueue.setGroup(Math.max(0, random.nextInt(200) - 100));
       case LONG_GROUPS -> enqueue.setGroup(1 + position * 8 / MESSAGES);
       default -> enqueue;
     };

@@ -65,8 +65,11 @@ public final class QueueRepair {
   private boolean takesOnlyReady;
   private long limit = Long.MAX_VALUE;
 
-  /** The first message that a transaction held when it was read; 0 without one. */
+  /** The first message that a transaction held, or whose tenant was full; 0 without one. */
   private long firstHeld;
+
+  /** Null if a full tenant stops the repair, as a full queue does. */
+  private @Nullable FullTenants fullTenants;
 
   /** 0 before the first run. */
   private long next;
@@ -99,6 +102,7 @@ public final class QueueRepair {
     this.repair = repair;
     this.selection = new Selection(repair.selector(), source);
     this.executor = executor;
+    this.fullTenants = repair.isPlan() ? null : new FullTenants(broker, executor);
     this.chosen = new TreeSet<>(repair.positions());
     chosen.removeIf(at -> at < repair.from() || (repair.to() != 0 && at > repair.to()));
   }
@@ -107,6 +111,9 @@ public final class QueueRepair {
   public QueueRepair ofReady(long most) {
     takesOnlyReady = true;
     limit = most;
+    if (most != Long.MAX_VALUE) {
+      fullTenants = null; // younger messages must not take the place of the oldest
+    }
     return this;
   }
 
@@ -122,7 +129,8 @@ public final class QueueRepair {
 
   /**
    * Lets the next run return to the messages that a transaction held; false if there were none. The
-   * transaction can be that of an earlier repair whose node has failed.
+   * transaction can be that of an earlier repair whose node has failed. That run also returns to
+   * the messages of full tenants, and stops at them: it would else read them all at each attempt.
    */
   public boolean returnToHeld() {
     if (firstHeld == 0 || done >= limit) {
@@ -130,6 +138,7 @@ public final class QueueRepair {
     }
     next = firstHeld;
     firstHeld = 0;
+    fullTenants = null;
     return true;
   }
 
@@ -167,6 +176,7 @@ public final class QueueRepair {
       return completedFuture(result());
     }
     return AnswerPendingException.repeat(() -> read(new Part()), executor)
+        .thenCompose(this::passFullTenants)
         .thenCompose(this::commit)
         .thenComposeAsync(
             ended -> hasTime.getAsBoolean() ? step(hasTime) : completedFuture(result()), executor);
@@ -260,6 +270,16 @@ public final class QueueRepair {
       }
     }
 
+    void pass(Copy copy) {
+      long position = copy.position();
+      firstHeld = firstHeld == 0 ? position : Math.min(firstHeld, position);
+      deliveryCounts.remove(position);
+      left.put(
+          position,
+          new Skipped(
+              position, "tenant_full", "its tenant is full in queue '%s'".formatted(copy.queue())));
+    }
+
     /** Null unless the message has no queue to go to. */
     private @Nullable Skipped take(long position, PeekedMessage peeked) {
       if (repair.action() == Action.DELETE) {
@@ -317,6 +337,23 @@ public final class QueueRepair {
                     ? read(part)
                     : completedFuture(part),
             executor);
+  }
+
+  private CompletableFuture<Part> passFullTenants(Part part) {
+    if (fullTenants == null) {
+      return completedFuture(part);
+    }
+    List<Copy> all = part.copies.values().stream().flatMap(List::stream).toList();
+    return fullTenants
+        .excessOf(all.stream().map(Copy::admitted).toList())
+        .thenApply(
+            excess -> {
+              all.stream().filter(copy -> excess.contains(copy.admitted())).forEach(part::pass);
+              part.copies
+                  .values()
+                  .forEach(some -> some.removeIf(copy -> excess.contains(copy.admitted())));
+              return part;
+            });
   }
 
   // ---- committing

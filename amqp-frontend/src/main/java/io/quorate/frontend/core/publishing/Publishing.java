@@ -328,15 +328,15 @@ public final class Publishing {
    */
   public @Nullable String quotaRefusal(List<QueueRef> queues) {
     Long quota = broker.vhostBytes().quotas().get(user.vhost());
-    return quota == null || queues.stream().anyMatch(this::refusesWhenFull)
+    return quota == null || queues.stream().anyMatch(this::canRefuseForLength)
         ? null
         : "vhost '%s' has no room for the message: its limit max-bytes is %d"
             .formatted(user.vhost(), quota);
   }
 
-  private boolean refusesWhenFull(QueueRef queue) {
+  private boolean canRefuseForLength(QueueRef queue) {
     QueueDefinition definition = broker.catalog().queue(queue.id());
-    return definition != null && broker.catalog().settings(definition).refusesWhenFull();
+    return definition != null && broker.catalog().settings(definition).canRefuseForLength();
   }
 
   private void pauseIfBrokerIsFull() {

@@ -36,6 +36,7 @@ import io.quorate.raftqueue.api.stats.RemovalForecast;
 import io.quorate.raftqueue.api.trash.Trash;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -275,6 +276,16 @@ public interface Broker {
    */
   default CompletableFuture<QueueTenants> tenants(QueueRef queue, int max) {
     return CompletableFuture.completedFuture(QueueTenants.NONE);
+  }
+
+  /**
+   * How many more messages of each of these tenants may wait in a queue. A tenant that the result
+   * lacks has no cap.
+   *
+   * @param tenants at least one, as {@code PublishOptions.tenant} gives them
+   */
+  default CompletableFuture<Map<Long, Long>> roomOfTenants(QueueRef queue, Set<Long> tenants) {
+    return CompletableFuture.completedFuture(Map.of());
   }
 
   /** The consumers and gets of this node, by the id of their queue. It asks no leader. */

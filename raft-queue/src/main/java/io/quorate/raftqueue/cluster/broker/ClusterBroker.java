@@ -30,6 +30,7 @@ import io.quorate.raftqueue.api.message.Commit;
 import io.quorate.raftqueue.api.message.Completion;
 import io.quorate.raftqueue.api.message.ConsumerHandle;
 import io.quorate.raftqueue.api.message.ConsumerOptions;
+import io.quorate.raftqueue.api.message.DeadLetterFormat;
 import io.quorate.raftqueue.api.message.DeleteCondition;
 import io.quorate.raftqueue.api.message.DeliveryListener;
 import io.quorate.raftqueue.api.message.GetResult;
@@ -66,6 +67,7 @@ import io.quorate.raftqueue.thread.Progress;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -118,6 +120,7 @@ public final class ClusterBroker implements Broker {
       Session session,
       ClusterClock clock,
       CatalogReplica catalog,
+      DeadLetterFormat format,
       Supplier<CompletableFuture<Void>> readBarrier,
       Map<Integer, ShardClient> clients,
       MovedQueues moved,
@@ -149,7 +152,8 @@ public final class ClusterBroker implements Broker {
     this.flowControl = flowControl;
     this.messageCounts = new MessageCounts(catalog.catalog());
     catalog.catalog().onAccessChanged(messageCounts::forgetDeletedVhosts);
-    this.committer = new Committer(session, clock, catalog.catalog(), clients, moved, AFTER_PAUSE);
+    this.committer =
+        new Committer(session, clock, catalog.catalog(), format, clients, moved, AFTER_PAUSE);
   }
 
   @Override
@@ -428,6 +432,11 @@ public final class ClusterBroker implements Broker {
   @Override
   public CompletableFuture<QueueTenants> tenants(QueueRef queue, int max) {
     return request(queue, client -> client.requests().tenants(queue, max));
+  }
+
+  @Override
+  public CompletableFuture<Map<Long, Long>> roomOfTenants(QueueRef queue, Set<Long> tenants) {
+    return request(queue, client -> client.requests().roomOfTenants(queue, tenants));
   }
 
   @Override

@@ -12,20 +12,25 @@ import io.quorate.log.v1.TransactionId;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.TenantSettings;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.message.Commit;
 import io.quorate.raftqueue.api.message.Completion;
+import io.quorate.raftqueue.api.message.DeadLetterFormat;
 import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.api.message.Outcome;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.client.CommitCompletion;
 import io.quorate.raftqueue.client.MovedQueues;
+import io.quorate.raftqueue.client.QueueRequests;
 import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.cluster.peer.ClusterClock;
 import io.quorate.raftqueue.operation.NamedQueues;
 import io.quorate.raftqueue.queue.Outbox;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -74,6 +79,8 @@ final class Committer {
       "the transaction had no effect: a queue refuses its messages, or a delivery was requeued";
   private static final String REFUSED_WITH_OFFSETS =
       "the transaction had no effect: another offset was stored for its consumer, its stream is deleted, a queue refuses its messages, or a delivery was requeued";
+  private static final String TENANT_FULL =
+      "the transaction had no effect: a tenant of one of its queues is full";
   private static final String UNKNOWN =
       "the transaction may have taken effect: this node is stopping, or a shard has not answered";
 
@@ -109,6 +116,7 @@ final class Committer {
   private final Session session;
   private final ClusterClock clock;
   private final LocalCatalog catalog;
+  private final DeadLetterFormat format;
   private final Map<Integer, ShardClient> clients;
   private final AtomicLong numbers = new AtomicLong();
 
@@ -119,6 +127,7 @@ final class Committer {
       Session session,
       ClusterClock clock,
       LocalCatalog catalog,
+      DeadLetterFormat format,
       Map<Integer, ShardClient> clients,
       MovedQueues moved,
       Executor later) {
@@ -127,6 +136,7 @@ final class Committer {
     this.session = session;
     this.clock = clock;
     this.catalog = catalog;
+    this.format = format;
     this.clients = clients;
   }
 
@@ -405,8 +415,8 @@ final class Committer {
   // ---- the steps
 
   /**
-   * Asks the queues of some shards that refuse messages when they are full. What is committed
-   * enters them even if they have filled up since.
+   * Asks the queues of some shards that refuse messages when they or their tenants are full. What
+   * is committed enters them even if they have filled up since.
    */
   private CompletableFuture<Void> requireRoom(Commit commit, IntPredicate isAsked) {
     Map<QueueRef, List<Commit.Publish>> demands = new LinkedHashMap<>();
@@ -414,7 +424,7 @@ final class Committer {
       for (QueueRef queue : publish.queues()) {
         if (isAsked.test(queue.shard())
             && clients.containsKey(queue.shard())
-            && settings(queue).refusesWhenFull()) {
+            && settings(queue).canRefuseForLength()) {
           demands.computeIfAbsent(queue, key -> new ArrayList<>()).add(publish);
         }
       }
@@ -430,14 +440,39 @@ final class Committer {
     long bytes = messages.stream().mapToLong(one -> MessageSize.payload(one.message())).sum();
     boolean hasDelayed = messages.stream().anyMatch(one -> one.options().delayMs() > 0);
     boolean isNeeded = messages.stream().anyMatch(Commit.Publish::needsQueues);
-    return client(queue.shard())
-        .requests()
-        .requireRoom(queue, messages.size(), bytes, hasDelayed)
+    QueueRequests requests = client(queue.shard()).requests();
+    return CompletableFuture.allOf(
+            requests.requireRoom(queue, messages.size(), bytes, hasDelayed),
+            requireRoomOfTenants(requests, queue, messages))
         .exceptionallyCompose(
             failure ->
                 !isNeeded && RefusedException.is(failure, Reason.NOT_FOUND)
                     ? CompletableFuture.completedFuture(null)
                     : CompletableFuture.failedFuture(failure));
+  }
+
+  private CompletableFuture<Void> requireRoomOfTenants(
+      QueueRequests requests, QueueRef queue, List<Commit.Publish> messages) {
+    QueueSettings settings = settings(queue);
+    TenantSettings tenants = settings.tenants();
+    if (tenants == null || !settings.limitsTenantLength()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    Map<Long, Long> demands = new HashMap<>();
+    for (Commit.Publish one : messages) {
+      demands.merge(
+          PublishOptions.tenant(tenants.nameOf(one.message(), format::header)), 1L, Long::sum);
+    }
+    return requests
+        .roomOfTenants(queue, demands.keySet())
+        .thenAccept(
+            rooms ->
+                demands.forEach(
+                    (tenant, demand) -> {
+                      if (demand > rooms.getOrDefault(tenant, QueueSettings.UNLIMITED)) {
+                        throw new RefusedException(Reason.PRECONDITION_FAILED, TENANT_FULL);
+                      }
+                    }));
   }
 
   private QueueSettings settings(QueueRef queue) {

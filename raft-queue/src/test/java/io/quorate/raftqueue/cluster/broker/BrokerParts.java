@@ -5,6 +5,7 @@ import io.quorate.log.v1.Session;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.message.Commit;
+import io.quorate.raftqueue.api.message.DeadLetterFormat;
 import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.client.MovedQueues;
@@ -28,7 +29,8 @@ public final class BrokerParts {
       Map<Integer, ShardClient> clients,
       MovedQueues moved,
       Executor later) {
-    return new Committer(session, clock, catalog, clients, moved, later)::commit;
+    return new Committer(session, clock, catalog, DeadLetterFormat.PLAIN, clients, moved, later)
+        ::commit;
   }
 
   public static Map<Integer, Enqueue.Builder> byShard(

@@ -173,7 +173,7 @@ final class MessageRepair {
     long skipped = result.getSkippedTotal();
     if (!positions.isEmpty() && skipped > 0) {
       throw AdminException.failed("skipped %d of the chosen messages".formatted(skipped));
-    } else if (hasLeftDeadLetters(request, result)) {
+    } else if (hasLeftMessages(request, result)) {
       throw AdminException.failed("skipped " + count(skipped, "message"));
     } else if (skipped > result.getSkippedCount()) {
       root.printNote("skipped " + count(skipped, "message") + " in all");
@@ -184,12 +184,13 @@ final class MessageRepair {
    * The other reasons to skip say that a message has stopped waiting, so --all does not mean it.
    * The reasons beyond the list are unknown.
    */
-  private static boolean hasLeftDeadLetters(
+  private static boolean hasLeftMessages(
       RepairMessagesRequest.Builder request, RepairMessagesResponse result) {
-    return request.getAction() == RepairAction.REPAIR_ACTION_RETRY
-        && (result.getSkippedTotal() > result.getSkippedCount()
-            || result.getSkippedList().stream()
-                .anyMatch(one -> one.getReason().equals("no_target")));
+    return (request.getAction() == RepairAction.REPAIR_ACTION_RETRY
+            && result.getSkippedTotal() > result.getSkippedCount())
+        || result.getSkippedList().stream()
+            .map(RepairMessagesResponse.Skipped::getReason)
+            .anyMatch(reason -> reason.equals("no_target") || reason.equals("tenant_full"));
   }
 
   private String effect(

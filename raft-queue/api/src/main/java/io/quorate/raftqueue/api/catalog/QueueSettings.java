@@ -236,8 +236,16 @@ public record QueueSettings(
         || cacheSize != 0
         || cacheTtl != 0
         || lastValue
-        || (tenants != null && tenants.maxLength() != UNLIMITED)
-        || refusesWhenFull();
+        || canRefuseForLength();
+  }
+
+  /** Whether a message is refused when the queue is full, or when its tenant is. */
+  public boolean canRefuseForLength() {
+    return refusesWhenFull() || limitsTenantLength();
+  }
+
+  public boolean limitsTenantLength() {
+    return tenants != null && tenants.maxLength() != UNLIMITED;
   }
 
   public boolean refusesWhenFull() {

@@ -1,7 +1,9 @@
 package io.quorate.raftqueue.api.catalog;
 
 import com.google.protobuf.ByteString;
+import io.quorate.message.v1.Message;
 import java.nio.charset.StandardCharsets;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +49,16 @@ public record TenantSettings(
 
   private static long limit(QueueArgument row, Function<QueueArgument, @Nullable Object> values) {
     return row.limitOf(values.apply(row));
+  }
+
+  /**
+   * The value that names the tenant of a message; null if it names none.
+   *
+   * @param headers reads a header of a message in the format of any protocol
+   */
+  public @Nullable Object nameOf(
+      Message message, BiFunction<Message, String, @Nullable Object> headers) {
+    return header == null ? message.getRoutingKey() : headers.apply(message, header);
   }
 
   /** What identifies the tenant with this value of the key: a number is the same as its text. */

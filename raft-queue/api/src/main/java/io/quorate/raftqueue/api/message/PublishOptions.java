@@ -2,6 +2,7 @@ package io.quorate.raftqueue.api.message;
 
 import io.quorate.message.v1.MessageKeys;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.TenantSettings;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -96,6 +97,11 @@ public record PublishOptions(
     return number == null
         ? this
         : new PublishOptions(ttlMs, delayMs, priority, null, group, keys, notBeforeMs);
+  }
+
+  /** The hash by which a queue knows the tenant with this value of its key; 0 without a value. */
+  public static long tenant(@Nullable Object name) {
+    return group(TenantSettings.identity(name));
   }
 
   /** The hash of a group: different groups have different ones, but for one pair in 2^64. */

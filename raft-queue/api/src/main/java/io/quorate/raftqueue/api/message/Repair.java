@@ -94,7 +94,8 @@ public record Repair(
   /**
    * A message that was left alone.
    *
-   * @param reason {@code gone}, {@code delivered}, {@code dead_letter} or {@code no_target}
+   * @param reason {@code gone}, {@code delivered}, {@code dead_letter}, {@code no_target} or {@code
+   *     tenant_full}
    * @param text the same for a person
    */
   public record Skipped(long position, String reason, String text) {}

@@ -140,7 +140,10 @@ final class SettingRules {
       case LEADER_LOCATOR -> unless(queue.ref().replicated(), "the queue is not replicated");
       case CONSUMER_TIMEOUT -> unless(!queue.isStream(), "the readers of a stream have no timeout");
       case OVERFLOW ->
-          unless(settings.limitsLength(), "the queue has neither max-length nor max-length-bytes");
+          unless(
+              settings.limitsLength()
+                  || (settings.limitsTenantLength() && "reject-publish-dlx".equals(value)),
+              "the queue has neither max-length nor max-length-bytes");
       case RETRY_TYPE, RETRY_MIN, RETRY_MAX, RETRY_MULTIPLIER, RETRY_JITTER -> {
         String reason = "disabled".equals(value) ? null : whyNoPauses();
         yield reason != null ? reason : whyNotInPauses(row);
@@ -149,6 +152,8 @@ final class SettingRules {
       case DEAD_LETTER_ROUTING_KEY, DEAD_LETTER_STRATEGY ->
           unless(settings.deadLetterExchange() != null, "the queue has no dead-letter-exchange");
       case MESSAGE_GROUPS -> whyNoGroups();
+      case MAX_UNACKED ->
+          unless(areCapsInForce(catalog), "the cap holds only after 'quorate cluster upgrade'");
       case TENANT_KEY, TENANT_MAX_DELIVERY_RATE, TENANT_MAX_LENGTH -> whyNoTenants();
       case TENANT_MAX_UNACKED -> {
         String reason = whyNoTenants();
@@ -210,6 +215,11 @@ final class SettingRules {
     };
   }
 
+  /** Whether leaders know tenants and {@code max-unacked}. */
+  static boolean areCapsInForce(Catalog catalog) {
+    return catalog.membership().level() >= Release.LEVEL_5;
+  }
+
   private @Nullable String whyNoTenants() {
     if (settings.messageGroups()) {
       return "the queue has message groups, which take turns in place of tenants";
@@ -219,8 +229,7 @@ final class SettingRules {
       return "the queue has no valid tenant-key";
     }
     return unless(
-        catalog.membership().level() >= Release.LEVEL_5,
-        "tenants take turns only after 'quorate cluster upgrade'");
+        areCapsInForce(catalog), "tenants take turns only after 'quorate cluster upgrade'");
   }
 
   /** With a single active consumer, groups still keep their order around a retry. */

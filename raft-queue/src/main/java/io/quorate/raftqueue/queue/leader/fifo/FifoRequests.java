@@ -6,7 +6,9 @@ import io.quorate.link.v1.Reply;
 import io.quorate.link.v1.Request;
 import io.quorate.link.v1.Room;
 import io.quorate.link.v1.StatsReply;
+import io.quorate.link.v1.TenantRoom;
 import io.quorate.log.v1.Operation;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.queue.QueueState;
@@ -68,23 +70,30 @@ public final class FifoRequests {
       case PURGE -> {
         return purge(queue, frontend, request);
       }
-      case ROOM -> {
-        Room room = request.getRoom();
-        if (queue.rules.length.hasRoom(
-            queue.settings(), room.getMessages(), room.getBytes(), room.getHasDelayed())) {
-          frontend.confirm(id);
-        } else {
-          frontend.refuse(
-              id,
-              Reason.PRECONDITION_FAILED,
-              "the transaction had no effect: a queue of another shard is full");
-        }
-      }
+      case ROOM -> room(queue, frontend, id, request.getRoom());
       case STREAM, STEP_DOWN -> refuseAsNoStream(frontend, id);
       case DELETE, FORWARDED, LAST_DELIVERIES, TRASH, REMOVALS, LAST_SEQUENCE, KIND_NOT_SET ->
           frontend.refuse(id, Reason.UNAVAILABLE, "request of unknown kind");
     }
     return true;
+  }
+
+  private static void room(FifoLeader queue, FrontendSession frontend, long requestId, Room room) {
+    QueueSettings settings = queue.settings();
+    if (room.getTenantsCount() > 0) {
+      TenantRoom.Builder found = TenantRoom.newBuilder();
+      room.getTenantsList()
+          .forEach(tenant -> found.putMessages(tenant, queue.rules.roomOfTenant(tenant, settings)));
+      frontend.reply(Reply.newBuilder().setId(requestId).setTenantRoom(found));
+    } else if (queue.rules.length.hasRoom(
+        settings, room.getMessages(), room.getBytes(), room.getHasDelayed())) {
+      frontend.confirm(requestId);
+    } else {
+      frontend.refuse(
+          requestId,
+          Reason.PRECONDITION_FAILED,
+          "the transaction had no effect: a queue of another shard is full");
+    }
   }
 
   private static void get(FifoLeader queue, FrontendSession frontend, long requestId, Get get) {

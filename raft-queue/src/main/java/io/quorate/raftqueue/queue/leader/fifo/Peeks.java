@@ -30,8 +30,21 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Peeks {
 
+  /** A request that reads whole messages. */
+  interface Reader {
+    FrontendSession frontend();
+
+    /** Whether the reader's node has room for the reply. */
+    default boolean hasMemory() {
+      return true;
+    }
+
+    /** Reads and replies. Then it runs {@code onEnd}, possibly at once. */
+    void read(Runnable onEnd);
+  }
+
   private final LeaderContext context;
-  private final ArrayDeque<Peek> waiting = new ArrayDeque<>();
+  private final ArrayDeque<Reader> waiting = new ArrayDeque<>();
   private boolean reading;
 
   public Peeks(LeaderContext context) {
@@ -39,7 +52,11 @@ public final class Peeks {
   }
 
   void add(FrontendSession frontend, long requestId, FifoLeader queue, PeekRequest request) {
-    waiting.add(new Peek(frontend, requestId, queue, request));
+    add(new Peek(frontend, requestId, queue, request));
+  }
+
+  void add(Reader reader) {
+    waiting.add(reader);
   }
 
   /** At the end of each burst: begins the next ones. */
@@ -47,19 +64,24 @@ public final class Peeks {
     if (waiting.isEmpty()) {
       return;
     }
-    waiting.removeIf(peek -> !peek.frontend.connected);
+    waiting.removeIf(reader -> !reader.frontend().connected);
     for (int left = waiting.size(); left > 0 && !reading; left--) {
-      Peek peek = waiting.remove();
-      if (peek.frontend.hasRoom() && peek.hasMemory()) {
-        peek.begin();
+      Reader reader = waiting.remove();
+      if (reader.frontend().hasRoom() && reader.hasMemory()) {
+        reading = true;
+        reader.read(
+            () -> {
+              reading = false;
+              reader.frontend().flush(); // so that the link tells whether it has room for the next
+            });
       } else {
-        waiting.add(peek);
+        waiting.add(reader);
       }
     }
   }
 
   /** A request in progress. */
-  private final class Peek {
+  private final class Peek implements Reader {
 
     private final FrontendSession frontend;
     private final long requestId;
@@ -84,8 +106,13 @@ public final class Peeks {
       this.request = request;
     }
 
-    /** Whether the reader's node has room for the reply. */
-    boolean hasMemory() {
+    @Override
+    public FrontendSession frontend() {
+      return frontend;
+    }
+
+    @Override
+    public boolean hasMemory() {
       if (claim == null) {
         long expected = expectedBytes();
         if (expected <= MemoryBudget.SMALL_BYTES) {
@@ -112,17 +139,18 @@ public final class Peeks {
       return sum;
     }
 
-    void begin() {
+    @Override
+    public void read(Runnable onEnd) {
       if (frontend.isTurnedAwayBy(queue.id())) {
         frontend.turnAway(requestId);
+        onEnd.run();
         return;
       }
       QueueState state = queue.state();
       if (state == null) {
-        end();
+        end(onEnd);
         return;
       }
-      reading = true;
       QueueMessages messages = state.messages();
       int step = request.getBackwards() ? -1 : 1;
       long position = next(messages, request.getPosition());
@@ -138,7 +166,7 @@ public final class Peeks {
               messages,
               List.copyOf(positions.subList(0, end)),
               (at, message) -> onMessage(messages, at, message),
-              this::end);
+              () -> end(onEnd));
     }
 
     private long next(QueueMessages messages, long from) {
@@ -222,8 +250,7 @@ public final class Peeks {
               .build();
     }
 
-    private void end() {
-      reading = false;
+    private void end(Runnable onEnd) {
       if (end < positions.size()) {
         reply.setNext(positions.get(end));
       }
@@ -237,7 +264,7 @@ public final class Peeks {
       } else {
         frontend.reply(Reply.newBuilder().setId(requestId).setPeek(reply));
       }
-      frontend.flush(); // so that the link tells whether it has room for the next one
+      onEnd.run();
     }
   }
 }

@@ -106,15 +106,11 @@ public final class QueueRules {
     return settings.tenants() != null && isAtLevel5() ? settings.tenants() : null;
   }
 
-  /** The value that names the tenant of a message; null if it names none. */
-  @Nullable Object tenantName(Message message, TenantSettings tenants) {
-    String header = tenants.header();
-    return header == null ? message.getRoutingKey() : queue.context.header(message, header);
-  }
-
-  /** The value for {@link Column#TENANT}. */
-  static long hashOfTenant(@Nullable Object name) {
-    return PublishOptions.group(TenantSettings.identity(name));
+  /** A leader of release 0.4.0 would ignore the cap, so it would hold only under some leaders. */
+  long maxUnackedIn(QueueSettings settings) {
+    return settings.maxUnacked() != QueueSettings.UNLIMITED && isAtLevel5()
+        ? settings.maxUnacked()
+        : QueueSettings.UNLIMITED;
   }
 
   private void followClock() {
@@ -200,15 +196,17 @@ public final class QueueRules {
         && !enqueue.hasForwarder()
         && !length.hasRoom(settings, 1, bytes, enqueue.getDelayMs() > 0)
         && !passesWaitingLetters(enqueue, settings, bytes)) {
-      return enqueue.getIsKeptIfRefused()
-          ? Placement.newBuilder().setRefused(true).build()
-          : queue.deadLetters.refusal(settings);
+      return overflow(enqueue, settings);
     }
     TenantSettings tenants = tenantsIn(settings);
-    long tenant = tenants == null ? 0 : hashOfTenant(tenantName(enqueue.getMessage(), tenants));
-    if (!isKnown
-        && (isTenantFull(enqueue, tenant, turn)
-            || !keyLimit.admits(enqueue, tenant, rule, settings))) {
+    long tenant =
+        tenants == null
+            ? 0
+            : PublishOptions.tenant(tenants.nameOf(enqueue.getMessage(), queue.context::header));
+    if (!isKnown && isTenantFull(enqueue, tenant, turn)) {
+      return overflow(enqueue, settings);
+    }
+    if (!isKnown && !keyLimit.admits(enqueue, tenant, rule, settings)) {
       return Placement.newBuilder().setRefused(true).build();
     }
     long mark = 0;
@@ -256,14 +254,33 @@ public final class QueueRules {
     return placement.build();
   }
 
-  /** A message that another shard has committed cannot be refused. */
+  private Placement overflow(Enqueue enqueue, QueueSettings settings) {
+    return enqueue.getIsKeptIfRefused()
+        ? Placement.newBuilder().setRefused(true).build()
+        : queue.deadLetters.refusal(settings);
+  }
+
+  /**
+   * A message that another shard has committed cannot be refused. A restore, which alone has both
+   * numbers and the need for room, cannot pass a message, so one tenant would hold up all others.
+   */
   private boolean isTenantFull(Enqueue enqueue, long tenant, Turn turn) {
-    TenantSettings tenants = tenantsIn(turn.settings());
-    if (tenants == null || !turn.hasLease() || enqueue.hasForwarder()) {
-      return false;
+    boolean isRestored = enqueue.getNeedsRoom() && enqueue.hasProducer();
+    return turn.settings().limitsTenantLength()
+        && turn.hasLease()
+        && !enqueue.hasForwarder()
+        && !isRestored
+        && roomOfTenant(tenant, turn.settings()) == 0;
+  }
+
+  /** How many more messages of a tenant may wait. */
+  long roomOfTenant(long tenant, QueueSettings settings) {
+    TenantSettings tenants = tenantsIn(settings);
+    if (tenants == null) {
+      return QueueSettings.UNLIMITED;
     }
-    queue.followOrder(turn.settings());
-    return lanes.isFull(tenant, tenants);
+    queue.followOrder(settings);
+    return lanes.roomOf(tenant, tenants);
   }
 
   private long markForArrival(long lane) {

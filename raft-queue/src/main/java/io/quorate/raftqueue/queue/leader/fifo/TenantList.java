@@ -6,6 +6,7 @@ import io.quorate.link.v1.TenantStats;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.api.catalog.TenantSettings;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.api.stats.QueueTenants;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.consumers.FrontendSession;
@@ -17,21 +18,27 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Answers a request for the largest tenants of a queue, and reads their names from messages. */
-final class TenantList {
+final class TenantList implements Peeks.Reader {
 
   private record Unnamed(long id, TenantStats.Builder figures) {}
 
   private final FifoLeader queue;
   private final TenantSettings settings;
+  private final FrontendSession frontend;
+  private final long requestId;
+  private final StatsReply.Builder stats = StatsReply.newBuilder();
 
   /** By the position of the message that has the name. */
   private final Map<Long, Unnamed> unnamed = new TreeMap<>();
 
   private final List<TenantStats.Builder> listed = new ArrayList<>();
 
-  private TenantList(FifoLeader queue, TenantSettings settings) {
+  private TenantList(
+      FifoLeader queue, TenantSettings settings, FrontendSession frontend, long requestId) {
     this.queue = queue;
     this.settings = settings;
+    this.frontend = frontend;
+    this.requestId = requestId;
   }
 
   /** False if the request has to wait. */
@@ -40,30 +47,40 @@ final class TenantList {
     Tenants tenants = queue.states.tenants();
     TenantSettings settings = queue.settings().tenants();
     QueueState state = queue.state();
-    StatsReply.Builder stats = StatsReply.newBuilder();
     if (tenants == null || settings == null || state == null) {
-      frontend.reply(Reply.newBuilder().setId(requestId).setStats(stats));
+      frontend.reply(Reply.newBuilder().setId(requestId).setStats(StatsReply.getDefaultInstance()));
       return true;
     } else if (!tenants.prepareFigures()) {
       queue.schedule(queue::touch, 1);
       return false;
     }
-    TenantList list = new TenantList(queue, settings);
-    stats.setTenantCount(tenants.count());
+    TenantList list = new TenantList(queue, settings, frontend, requestId);
+    list.stats.setTenantCount(tenants.count());
     tenants.largest(Math.min(max, QueueTenants.MAX_LISTED)).forEach(one -> list.add(state, one));
-    queue
-        .context
-        .state()
-        .store()
-        .peek(
-            state.messages(),
-            List.copyOf(list.unnamed.keySet()),
-            list::onMessage,
-            () -> {
-              list.listed.forEach(stats::addTenants);
-              frontend.reply(Reply.newBuilder().setId(requestId).setStats(stats));
-            });
+    queue.shared.peeks().add(list);
     return true;
+  }
+
+  @Override
+  public FrontendSession frontend() {
+    return frontend;
+  }
+
+  @Override
+  public void read(Runnable onEnd) {
+    Runnable reply =
+        () -> {
+          listed.forEach(stats::addTenants);
+          frontend.reply(Reply.newBuilder().setId(requestId).setStats(stats));
+          onEnd.run();
+        };
+    QueueState state = queue.state();
+    if (state == null) {
+      reply.run();
+    } else {
+      List<Long> positions = List.copyOf(unnamed.keySet());
+      queue.context.state().store().peek(state.messages(), positions, this::onMessage, reply);
+    }
   }
 
   private void add(QueueState state, Tenants.Backlog tenant) {
@@ -74,7 +91,7 @@ final class TenantList {
             .setReady(tenant.ready())
             .setUnacked(tenant.unacked())
             .setOldestMs(arrivedMs == 0 ? 0 : Math.max(0, queue.clusterTimeMs() - arrivedMs))
-            .setIsFull(queue.rules.lanes.isFull(tenant.id(), settings));
+            .setIsFull(queue.rules.lanes.roomOf(tenant.id(), settings) == 0);
     QueueArgument cap = tenant.cap() == null ? capOfQueue() : tenant.cap();
     if (cap != null && tenant.ready() > 0) {
       figures.setHeldBy(cap.policyKey());
@@ -94,8 +111,8 @@ final class TenantList {
 
   private boolean onMessage(long position, @Nullable Message message) {
     Unnamed tenant = unnamed.get(position);
-    Object name = message == null ? null : queue.rules.tenantName(message, settings);
-    if (tenant != null && name != null && QueueRules.hashOfTenant(name) == tenant.id()) {
+    Object name = message == null ? null : settings.nameOf(message, queue.context::header);
+    if (tenant != null && name != null && PublishOptions.tenant(name) == tenant.id()) {
       int[] shown =
           TenantSettings.show(name).codePoints().limit(QueueTenants.MAX_NAME_LENGTH).toArray();
       tenant.figures().setName(new String(shown, 0, shown.length));

@@ -77,11 +77,13 @@ public final class LaneLengths {
     return state.messages().count() - queue.messages().letterCount() - stored().total();
   }
 
-  /** A message waits unless a consumer has it. */
-  public boolean isFull(long tenant, TenantSettings caps) {
-    return caps.maxLength() != QueueSettings.UNLIMITED
-        && storedOf(tenant) + proposedOf(tenant) - queue.messages().unackedOfTenant(tenant)
-            >= caps.maxLength();
+  /** How many more messages of a tenant may wait. A message waits unless a consumer has it. */
+  public long roomOf(long tenant, TenantSettings caps) {
+    if (caps.maxLength() == QueueSettings.UNLIMITED) {
+      return QueueSettings.UNLIMITED;
+    }
+    long waiting = storedOf(tenant) + proposedOf(tenant) - queue.messages().unackedOfTenant(tenant);
+    return Math.max(0, caps.maxLength() - Math.max(0, waiting));
   }
 
   /**
