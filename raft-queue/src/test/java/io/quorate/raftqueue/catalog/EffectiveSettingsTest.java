@@ -94,6 +94,15 @@ class EffectiveSettingsTest {
     }
   }
 
+  @Test
+  void theCapOfAQueueSaysThatItNeedsLevel5() {
+    QueueDefinition queue = queue(QueueType.CLASSIC, Map.of("max-unacked", 3L));
+    assertThat(new EffectiveSettings(VerdictTest.at(4)).of(queue, 0))
+        .anyMatch(one -> String.valueOf(one.reason()).contains("quorate cluster upgrade"));
+    assertThat(new EffectiveSettings(catalog).of(queue, 0))
+        .anyMatch(one -> one.key().equals("max-unacked") && one.state().equals("applies"));
+  }
+
   private static void assertKey(
       List<ExplainedSetting> told, Object used, Object unset, String about) {
     assertThat(told.stream().skip(1)).as(about).noneMatch(one -> one.state().equals("applies"));

@@ -156,7 +156,7 @@ class TenantFloodTest {
 
     shard.useSettings(Simulation.MESSAGE_GROUPS);
     publish(3, 1);
-    assertThat(new Worker(false).take(1)).containsExactly(102L);
+    assertThat(new Worker(false).take(1)).containsExactly(3L);
     assertThat(shard.committed())
         .allMatch(one -> one.getDeliveryWatermark().getMark() == 0)
         .flatMap(one -> one.getEnqueue().getPlacementsList())
@@ -201,5 +201,32 @@ class TenantFloodTest {
       publish(tenant, 1);
     }
     assertThat(refused).as("the number of tenants is bounded too").isBetween(100, 190);
+  }
+
+  @Test
+  void belowLevel5GroupsTakeNoTurnsAndAFailoverFlagsLittle() {
+    shard.level = 4;
+    start(Map.of("x-message-groups", true));
+    publish(1, 1_000);
+    publish(2, 1);
+    assertThat(new Worker(false).take(2)).containsExactly(1L, 2L);
+
+    failOver();
+    Worker next = new Worker(false);
+    assertThat(next.take(500)).hasSize(500);
+    assertThat(next.received.stream().filter(Delivery::getRedelivered)).hasSizeLessThan(100);
+    shard.level = 5;
+    assertThat(next.take(1)).containsExactly(1_001L);
+  }
+
+  @Test
+  void theCapOfAQueueHoldsOnlyFromLevel5On() {
+    shard.level = 4;
+    start(Map.of("x-max-unacked", 1));
+    publish(1, 5);
+    Worker worker = new Worker(false);
+    assertThat(worker.take(2)).hasSize(2);
+    shard.level = 5;
+    assertThat(worker.take(2)).isEmpty();
   }
 }

@@ -64,7 +64,8 @@ public final class QueueProblems {
             catalog.settings(queue),
             () -> intendedSettings(catalog, queue),
             () -> getsDeadLetters(queue),
-            () -> trash.whyNotKept(queue) == null)
+            () -> trash.whyNotKept(queue) == null,
+            SettingRules.areCapsInForce(catalog))
         .problems();
   }
 

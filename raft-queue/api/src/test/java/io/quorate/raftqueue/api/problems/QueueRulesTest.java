@@ -28,6 +28,7 @@ class QueueRulesTest {
   private static final class Queue {
     Map<String, Object> arguments = Map.of();
     Map<String, Object> operator = Map.of();
+    boolean areCapsInForce = true;
     boolean getsDeadLetters;
     boolean hasTrash;
     long ready;
@@ -106,7 +107,8 @@ class QueueRulesTest {
               QueueSettings.of(arguments, Map.of(), operator),
               () -> QueueSettings.of(arguments, Map.of(), Map.of()),
               () -> getsDeadLetters,
-              () -> hasTrash)
+              () -> hasTrash,
+              areCapsInForce)
           .problems();
     }
 
@@ -298,6 +300,9 @@ class QueueRulesTest {
     capped.arguments = Map.of("x-max-unacked", 1, "x-max-delivery-rate", 1_000);
     assertThat(capped.text()).as("the rate is not reached").contains("raise max-unacked");
     assertThat(capped.with(q -> q.idleMs = HOUR).kinds()).containsExactly(Kind.CONSUMER_STUCK);
+    assertThat(growing("x-max-unacked", 1).with(q -> q.areCapsInForce = false).kinds())
+        .as("below level 5")
+        .containsExactly(Kind.GROWING);
     assertThat(growing("x-max-unacked", 2).kinds())
         .as("the consumers do not reach the cap")
         .containsExactly(Kind.GROWING);

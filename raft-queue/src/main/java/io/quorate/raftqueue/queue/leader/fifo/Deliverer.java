@@ -354,8 +354,7 @@ public final class Deliverer implements ReadOrder {
     if (isAutoAck) {
       return turn.requireLease() || queue.leaders.catalog.isOverdue();
     }
-    boolean takesTurns = queue.states.takesTurns() && queue.rules.isAtLevel5();
-    return queue.watermark.admits(state, position, takesTurns ? this : null);
+    return queue.watermark.admits(state, position, queue.states.takesTurns() ? this : null);
   }
 
   /** The ack of a message was applied. */

@@ -189,17 +189,21 @@ public final class FifoLeader extends ScheduledQueue
             ? (now.messageGroups() ? SINGLE_BY_GROUP : SINGLE)
             : (now.messageGroups() ? BY_GROUP : ROUND_ROBIN);
     followOrder(now);
-    Dispatch limited = rate.limit(caps.limit(usual, now.maxUnacked(), rules.tenantsIn(now)), now);
+    Dispatch limited =
+        rate.limit(caps.limit(usual, rules.maxUnackedIn(now), rules.tenantsIn(now)), now);
     return isPaused ? new Paused(limited) : limited;
   }
 
-  /** A single active consumer gets the messages of all groups in the order of the queue. */
+  /**
+   * A single active consumer gets the messages of all groups in the order of the queue. So do all
+   * consumers below level 5: without marks, a failover would flag all that a turn has passed.
+   */
   void followOrder(QueueSettings now) {
     TenantSettings tenants = rules.tenantsIn(now);
     if (tenants != null) {
       states.orderByTenant(tenants, caps.rates());
     } else if (now.messageGroups()) {
-      states.orderByGroup(!now.singleActiveConsumer());
+      states.orderByGroup(!now.singleActiveConsumer() && rules.isAtLevel5());
     } else {
       states.orderByPosition();
     }
