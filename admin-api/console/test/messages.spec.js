@@ -262,7 +262,7 @@ test('a header chooses the messages that are listed, and those that are deleted'
   await expect(text(page, 'No message matches.')).toBeVisible()
   expect((await channel.checkQueue('mixed')).messageCount).toBe(60)
 
-  await amend(page, /messages\?.*header_value=other/, ({ selected, ...older }) => older)
+  await amend(page, /messages\?.*header_value=other/, (reply) => ({ ...reply, selected: undefined }))
   await page.getByLabel('Value of the header').fill('other')
   await expect(page.getByRole('alert')).toContainText('cannot search')
   await expect(bodies(page)).toHaveCount(0)
