@@ -111,7 +111,7 @@ class ShardSimulationTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6, 70})
+  @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6, 7, 70})
   void allChecksPassWithTenants(int number) {
     try (Simulation simulation =
         new Simulation(Features.FIRST_WITH_TENANTS + number, Mutation.NONE, false)) {
