@@ -138,7 +138,7 @@ class UnknownInputTest {
     api.succeed(
         "POST", "exchanges/%2F/amq.default/publish", "{'routing_key':'full','payload':'a'}");
 
-    assertRefused("POST", own + "/retry", "{'all':true,'source':'a'}", "unknown field 'source'");
+    assertRefused("POST", own + "/retry", "{'all':true,'tenant':'a'}", "unknown field 'tenant'");
     assertRefused("POST", own + "/delete", "{'all':true,'plna':true}", "expected 'plan'");
     assertRefused("POST", own + "/delete", "{'all':true,'plan':'yes'}", "expected true or false");
     assertRefused("POST", own + "/delete", "{'all':true,'plan':true,'plan':false}", "twice");

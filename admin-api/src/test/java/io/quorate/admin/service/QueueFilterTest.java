@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.api.problems.QueueProblems;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.api.trash.Trash;
@@ -28,7 +29,13 @@ class QueueFilterTest {
               Catalog.class.getClassLoader(),
               new Class<?>[] {Catalog.class},
               (proxy, method, arguments) ->
-                  Map.of("settings", QueueSettings.NONE, "queues", List.of())
+                  Map.of(
+                          "membership",
+                          Membership.NONE,
+                          "settings",
+                          QueueSettings.NONE,
+                          "queues",
+                          List.of())
                       .get(method.getName()));
 
   private static final Trash EMPTY_TRASH =

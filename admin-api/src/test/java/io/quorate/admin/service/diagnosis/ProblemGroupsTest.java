@@ -10,6 +10,7 @@ import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.api.problems.QueueProblems;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.api.stats.QueueStats.Traffic;
@@ -29,7 +30,15 @@ class ProblemGroupsTest {
 
   private static final QueueProblems RULES =
       new QueueProblems(
-          answering(Catalog.class, Map.of("settings", QueueSettings.NONE, "queues", List.of())),
+          answering(
+              Catalog.class,
+              Map.of(
+                  "membership",
+                  Membership.NONE,
+                  "settings",
+                  QueueSettings.NONE,
+                  "queues",
+                  List.of())),
           answering(Trash.class, Map.of("unaskedOf", List.of())));
 
   private static <T> T answering(Class<T> type, Map<String, Object> answers) {
