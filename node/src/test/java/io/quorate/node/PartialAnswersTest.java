@@ -1,6 +1,7 @@
 package io.quorate.node;
 
 import static io.quorate.node.NodeFixture.awaitAsserted;
+import static io.quorate.testing.Polling.within;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonArray;
@@ -18,6 +19,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -119,10 +121,12 @@ class PartialAnswersTest {
         .contains("may still be open");
 
     nodes.node(2).close();
-    awaitAsserted(
-        () ->
-            assertThat(api.get("quorate/v1/cluster").getAsJsonArray("groups"))
-                .noneMatch(group -> group.getAsJsonObject().has("leader")));
+    // With the long timeouts of these nodes, a leader without followers can stay for half a minute.
+    within(Duration.ofMinutes(2))
+        .untilAsserted(
+            () ->
+                assertThat(api.get("quorate/v1/cluster").getAsJsonArray("groups"))
+                    .noneMatch(group -> group.getAsJsonObject().has("leader")));
     wrong.addAll(compare("without leaders", healthy, askAgain(healthy, questions)));
     // No endpoint's share of the default timeout is as long as a node would wait for a majority.
     awaitAsserted(
