@@ -51,7 +51,7 @@ const isText = (key: string, text: string) => TEXT_SETTING.test(key) || TEXT_OF_
 
 /** Their values are numbers in any spelling, such as 1e6 or 0.50. */
 const NUMBER =
-  /^(x-|src-|dest-)?(message-ttl|expires|consumer-timeout|max-(in-memory-)?(length|bytes)|max-length-bytes|delivery-limit|max-(delivery-rate|priority|hops)|delayed-retry-(min|max)|cache-(size|ttl)|queue-version|quorum-(initial|target)-group-size|initial-cluster-size|stream-(max-segment|filter)-size-bytes|stream-partition-order|target-group-size|timeout|prefetch-count|reconnect-delay|retry|delete-after(-duration)?)$/
+  /^(x-|src-|dest-)?(message-ttl|expires|consumer-timeout|max-(in-memory-)?(length|bytes)|max-length-bytes|delivery-limit|max-(delivery-rate|priority|hops|unacked)|tenant-max-(unacked|length|delivery-rate)|delayed-retry-(min|max)|cache-(size|ttl)|queue-version|quorum-(initial|target)-group-size|initial-cluster-size|stream-(max-segment|filter)-size-bytes|stream-partition-order|target-group-size|timeout|prefetch-count|reconnect-delay|retry|delete-after(-duration)?)$/
 
 export const settingText = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value))
 

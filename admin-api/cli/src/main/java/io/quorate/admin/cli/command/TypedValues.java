@@ -31,7 +31,8 @@ public final class TypedValues {
   /** Settings that are numbers, as arguments without their {@code x-}. */
   static final String NUMBER_SETTINGS =
       "message-ttl|expires|consumer-timeout|max-(in-memory-)?(length|bytes)|max-length-bytes"
-          + "|delivery-limit|max-(delivery-rate|priority|hops)|delayed-retry-(min|max)"
+          + "|delivery-limit|max-(delivery-rate|priority|hops|unacked)"
+          + "|tenant-max-(unacked|length|delivery-rate)|delayed-retry-(min|max)"
           + "|cache-(size|ttl)|queue-version|quorum-(initial|target)-group-size"
           + "|initial-cluster-size|stream-(max-segment|filter)-size-bytes|stream-partition-order";
 
