@@ -207,15 +207,17 @@ public final class QueueRequests {
             details.getOldestMs(),
             details.getTimeCountsList(),
             details.getTimeSumMs()),
-        waits(details.getWaits()));
+        waits(stats));
   }
 
-  private static QueueWaits waits(io.quorate.link.v1.QueueWaits waits) {
+  private static QueueWaits waits(StatsReply stats) {
+    var waits = stats.getDetails().getWaits();
     return new QueueWaits(
         waits.getLooping(),
         waits.getRetried(),
         waits.getDelayedPerSecond(),
         waits.getOldestDelayMs(),
+        waits.hasOldestExpires() ? waits.getOldestExpires() : stats.getExpired() > 0,
         waits.getAllowedMs(),
         new Lateness(
             waits.getDueLateMs(),

@@ -65,7 +65,9 @@ record QueueRules(
     if (stats.ready() == 0 || stats.consumers() > 0 || hasHadConsumer()) {
       return false;
     }
-    boolean isDelayQueue = settings.deadLetterExchange() != null && stats.dropped().expired() > 0;
+    boolean expires =
+        settings.messageTtl() != QueueSettings.UNLIMITED || stats.waits().oldestExpires();
+    boolean isDelayQueue = settings.deadLetterExchange() != null && expires;
     return isDelayQueue || emptiesItself(intended.get()) || isDeadLetterQueueAtRest();
   }
 

@@ -7,6 +7,7 @@ package io.quorate.raftqueue.api.stats;
  * @param retried messages a second that are requeued with a pause
  * @param delayedPerSecond how many more messages are delayed after a second; it can be negative
  * @param oldestDelayMs the part of the oldest message's age that passed before it was last due
+ * @param oldestExpires whether the oldest message has a time to live of its own
  * @param allowedMs the longest timeout of the consumers that have messages; 0 if none has a timeout
  * @param drainedConsumers those that get no messages because their nodes are drained
  */
@@ -15,13 +16,14 @@ public record QueueWaits(
     double retried,
     double delayedPerSecond,
     long oldestDelayMs,
+    boolean oldestExpires,
     long allowedMs,
     Lateness lateness,
     Timeouts timeouts,
     int drainedConsumers) {
 
   public static final QueueWaits NONE =
-      new QueueWaits(0, 0, 0, 0, 0, Lateness.NONE, Timeouts.NONE, 0);
+      new QueueWaits(0, 0, 0, 0, false, 0, Lateness.NONE, Timeouts.NONE, 0);
 
   /**
    * The latest series of consumer timeouts.

@@ -45,6 +45,7 @@ class QueueRulesTest {
     long idleMs;
     long oldestMs;
     long oldestDelayMs;
+    boolean oldestExpires;
     long allowedMs;
     Map<String, Traffic> events = Map.of();
     Dropped dropped = Dropped.NONE;
@@ -79,6 +80,7 @@ class QueueRulesTest {
                   retried,
                   delayedPerSecond,
                   oldestDelayMs,
+                  oldestExpires,
                   allowedMs,
                   lateness != null ? lateness : new Lateness(0, 0, 0, letters > 0),
                   timeouts,
@@ -391,12 +393,15 @@ class QueueRulesTest {
 
   @Test
   void messagesWithTheirOwnTimesToLiveMakeADelayQueue() {
-    Queue queue =
-        unread(3, 0).with(q -> q.dropped = new Dropped(1, 0, 0, 0, 0, 1, Dropped.Rates.NONE));
+    Queue queue = unread(3, 0).with(q -> q.oldestExpires = true);
 
     assertThat(queue.text()).startsWith("No consumer");
     assertThat(queue.with(q -> q.arguments = Map.of("x-dead-letter-exchange", "next")).text())
         .isEmpty();
+
+    queue.dropped = new Dropped(1, 0, 0, 0, 0, 1, Dropped.Rates.NONE);
+    queue.oldestExpires = false;
+    assertThat(queue.text()).as("only earlier messages have expired").startsWith("No consumer");
   }
 
   @Test

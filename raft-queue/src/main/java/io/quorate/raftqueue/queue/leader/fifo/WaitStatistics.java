@@ -83,6 +83,7 @@ final class WaitStatistics {
         .setRetried(retried.perSecond(now))
         .setDelayedPerSecond(delayed.perSecond(now))
         .setOldestDelayMs(oldestDelayMs())
+        .setOldestExpires(oldestExpires())
         .setAllowedMs(allowedMs())
         .setDueLateMs(lateness.dueMs())
         .setExpiredLateMs(lateness.expiredMs())
@@ -103,6 +104,13 @@ final class WaitStatistics {
         .filter(ms -> ms != QueueSettings.UNLIMITED)
         .max()
         .orElse(0);
+  }
+
+  private boolean oldestExpires() {
+    QueueState state = queue.state();
+    return state != null
+        && state.messages().count() > 0
+        && state.messages().value(Column.EXPIRES_AT, state.messages().firstFrom(0)) != 0;
   }
 
   private long oldestDelayMs() {
