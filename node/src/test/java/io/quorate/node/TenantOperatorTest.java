@@ -134,6 +134,19 @@ class TenantOperatorTest {
   }
 
   @Test
+  void aKeyThatNoMessageHasIsPointedOut() throws Exception {
+    declare("misspelt", Map.of("x-tenant-key", "header:Customer"));
+    publish("misspelt", Map.of("customer", "a"), 2);
+    assertThat(quorate.succeed("queue tenants misspelt"))
+        .contains("(without key)", "none of these messages has the tenant-key", "case-sensitive");
+
+    publish("misspelt", Map.of("Customer", "a"), 1);
+    assertThat(quorate.succeed("queue tenants misspelt --limit 1"))
+        .contains("(without key)")
+        .doesNotContain("case-sensitive");
+  }
+
+  @Test
   void aQueueWithoutTheKeySaysSo() throws Exception {
     declare("plain", Map.of());
     publish("plain", Map.of("customer", "a"), 1);

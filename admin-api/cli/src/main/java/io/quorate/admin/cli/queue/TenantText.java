@@ -32,6 +32,12 @@ final class TenantText {
       if (others > 0) {
         out.println("and " + Words.count(others, "more tenant"));
       }
+      if (others == 0 && reply.getTenantsList().stream().allMatch(Tenant::getWithoutKey)) {
+        out.println(
+            "none of these messages has the tenant-key, so they share one turn and one cap");
+        out.println(
+            "they came before the key, or lack its header; names of headers are case-sensitive");
+      }
     }
   }
 
