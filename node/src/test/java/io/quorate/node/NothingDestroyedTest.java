@@ -183,6 +183,63 @@ class NothingDestroyedTest extends ThreeNodeFixture {
     awaitCount("due", 5);
   }
 
+  private void expireIntoTrash(String queue, String exchange, String cause) throws Exception {
+    declare(queue, Map.of("x-dead-letter-exchange", exchange), List.of());
+    publish("", queue, new BasicProperties.Builder().expiration("1"), numbers(5));
+    awaitEntry(queue, cause, 5);
+  }
+
+  @Test
+  void lettersWithTheirOwnExpirationReachTheMendedRoute() throws Exception {
+    expireIntoTrash("own", "own.x", "dead_letter_unroutable");
+    assertThat(quorate.fail("trash restore own")).contains("'own.x' is missing or has no binding");
+
+    channel.exchangeDeclare("own.x", "fanout", true);
+    declare("own.due", null, List.of());
+    channel.queueBind("own.due", "own.x", "");
+    quorate.succeed("trash restore --all --cause dead_letter_unroutable own");
+    awaitCount("own.due", 5);
+    assertThat(drain("own.due")).isEqualTo(numbers(5));
+  }
+
+  @Test
+  void lettersWithTheirOwnExpirationReachTheQueueThatRefusedThem() throws Exception {
+    channel.exchangeDeclare("tight.x", "fanout", true);
+    setPolicy("tight.due", "{\"max-length\": 5, \"overflow\": \"reject-publish\"}");
+    declare("tight.due", null, numbers(5));
+    channel.queueBind("tight.due", "tight.x", "");
+    expireIntoTrash("tight", "tight.x", "dead_letter_refused");
+
+    channel.queuePurge("tight.due");
+    quorate.succeed("trash restore tight");
+    awaitCount("tight.due", 5);
+  }
+
+  @Test
+  void expiredLettersStayInAQueueThatWouldNotPassThemOn() throws Exception {
+    expireIntoTrash("seen", "seen.x", "dead_letter_unroutable");
+    quorate.succeed("trash restore seen --to seen.copy");
+    assertThat(drain("seen.copy")).isEqualTo(numbers(5));
+
+    expireIntoTrash("changed", "changed.x", "dead_letter_unroutable");
+    channel.queueDelete("changed");
+    declare("changed", null, List.of());
+    quorate.succeed("trash restore changed --cause dead_letter_unroutable");
+    assertThat(drain("changed")).isEqualTo(numbers(5));
+  }
+
+  @Test
+  void aDelayQueueLacksAConsumerOnlyForMessagesThatNeverExpire() throws Exception {
+    declare("delaying", Map.of("x-dead-letter-exchange", "nowhere"), List.of());
+    publish("", "delaying", new BasicProperties.Builder().expiration("3600000"), numbers(2));
+    awaitCount("delaying", 2);
+    assertThat(quorate.succeed("queue show delaying")).doesNotContain("No consumer");
+
+    expireIntoTrash("stuck", "nowhere", "dead_letter_unroutable");
+    publish("", "stuck", "has no expiration");
+    awaitAsserted(() -> assertThat(quorate.succeed("queue show stuck")).contains("No consumer"));
+  }
+
   @Test
   void aReusedNumberKeepsItsMessage() throws Exception {
     declare("numbered", null, List.of());

@@ -198,7 +198,7 @@ public final class ShardTrash {
 
     /** Takes a message that is about to leave its queue. */
     void take(QueueMessages queue, long position) {
-      collector.take(queue, position, entry.keptValues(at -> queue.value(at, position), nowMs));
+      collector.take(queue, position, entry.keepValues(at -> queue.value(at, position), nowMs));
       from = Math.min(from, position);
       to = Math.max(to, position + 1);
       count++;
@@ -216,7 +216,7 @@ public final class ShardTrash {
                 case DELAY_KEY -> delayKey;
                 default -> 0;
               };
-      collector.add(content, entry.keptValues(values, nowMs));
+      collector.add(content, entry.keepValues(values, nowMs));
       count++;
     }
 

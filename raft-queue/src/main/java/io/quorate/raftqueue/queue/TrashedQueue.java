@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue;
 
+import io.quorate.log.v1.Disposal;
 import io.quorate.log.v1.QueueRecord;
 import io.quorate.log.v1.Retain;
 import io.quorate.log.v1.TrashChange;
@@ -124,10 +125,11 @@ public final class TrashedQueue {
   }
 
   /**
-   * The values that a restore needs of a single message. The message's own time to live counts from
-   * the time of the label. One that has ended would only remove the message again.
+   * Returns the values that a restore needs of a single message that the entry takes. The message's
+   * own time to live counts from the time of the label. One that has ended would only remove the
+   * message again, so only a dead letter keeps it, which needs it to reach its mended target.
    */
-  Map<Column, Long> keptValues(ToLongFunction<Column> present, long nowMs) {
+  Map<Column, Long> keepValues(ToLongFunction<Column> present, long nowMs) {
     Map<Column, Long> kept = new EnumMap<>(Column.class);
     for (Column column : KEPT_COLUMNS) {
       kept.put(column, present.applyAsLong(column));
@@ -137,13 +139,31 @@ public final class TrashedQueue {
     if (isDelayed) {
       kept.put(Column.READY_AT, readyAtMs);
     }
-    long leftMs = present.applyAsLong(Column.EXPIRES_AT) - (isDelayed ? readyAtMs : nowMs);
+    long expiresAtMs = present.applyAsLong(Column.EXPIRES_AT);
+    long leftMs = expiresAtMs - (isDelayed ? readyAtMs : nowMs);
+    long fromMs = Math.max(record.getLabel().getTimeMs(), isDelayed ? readyAtMs : 0);
     if (leftMs > 0) {
-      long fromMs = Math.max(record.getLabel().getTimeMs(), isDelayed ? readyAtMs : 0);
       kept.put(Column.EXPIRES_AT, fromMs + leftMs);
+    } else if (expiresAtMs != 0 && isOfLettersWithoutTarget()) {
+      kept.put(Column.EXPIRES_AT, fromMs);
+      noteExpiredLetter();
     }
     kept.values().removeIf(value -> value == 0);
     return kept;
+  }
+
+  private boolean isOfLettersWithoutTarget() {
+    Disposal.Cause cause = record.getLabel().getDisposal().getCause();
+    return cause == Disposal.Cause.DEAD_LETTER_UNROUTABLE
+        || cause == Disposal.Cause.DEAD_LETTER_REFUSED;
+  }
+
+  private void noteExpiredLetter() {
+    if (!record.getGrowth().getHasExpiredLetters()) {
+      TrashRecord.Growth.Builder growth = record.getGrowth().toBuilder().setHasExpiredLetters(true);
+      record = record.toBuilder().setGrowth(growth).build();
+      summary = null;
+    }
   }
 
   /** Whether it takes further single messages. */

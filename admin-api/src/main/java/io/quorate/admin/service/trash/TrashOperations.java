@@ -339,7 +339,8 @@ public record TrashOperations(Services services, UserDefinition user) {
   /** The shovel would take the restored messages, and put them into the trash again. */
   private CompletableFuture<TargetPreparation.Prepared> requireRoute(
       TrashEntry entry, TargetPreparation.Prepared prepared) {
-    if (entry.cause() == TrashEntry.Cause.DEAD_LETTER_UNROUTABLE) {
+    if (entry.cause() == TrashEntry.Cause.DEAD_LETTER_UNROUTABLE
+        || entry.cause() == TrashEntry.Cause.DEAD_LETTER_REFUSED) {
       requireRouteForExpired(entry, prepared.target());
     }
     if (entry.cause() != TrashEntry.Cause.UNROUTABLE) {
@@ -365,7 +366,10 @@ public record TrashOperations(Services services, UserDefinition user) {
     Catalog catalog = services.catalog();
     QueueSettings settings = catalog.settings(target);
     String name = settings.deadLetterExchange();
-    if (settings.messageTtl() == QueueSettings.UNLIMITED || name == null || name.isEmpty()) {
+    boolean expireAgain =
+        settings.messageTtl() != QueueSettings.UNLIMITED
+            || (entry.hasExpiredLetters() && target.name().equals(entry.name()));
+    if (!expireAgain || name == null || name.isEmpty()) {
       return;
     }
     ExchangeDefinition exchange = catalog.exchange(target.vhost(), name);
@@ -374,7 +378,7 @@ public record TrashOperations(Services services, UserDefinition user) {
             && catalog.bindingsFrom(target.vhost(), name).isEmpty())) {
       throw refusal(
           entry,
-          "queue '%s' has a time to live, and its dead-letter exchange '%s' is missing or has no binding; mend that first, or restore into another queue"
+          "the messages would expire again in queue '%s', and its dead-letter exchange '%s' is missing or has no binding; mend that first, or restore into another queue"
               .formatted(target.name(), name));
     }
   }

@@ -85,6 +85,7 @@ record Part(int shard, TrashSummary summary) {
         parts.get(0).cause(),
         disposal.hasUser() ? disposal.getUser() : null,
         parts.get(0).newLimits(),
+        records.stream().anyMatch(one -> one.getGrowth().getHasExpiredLetters()),
         label.getTimeMs(),
         last.lastMs(),
         last.lastMs() + retentionMs,

@@ -6,6 +6,7 @@ import io.quorate.log.v1.TrashLabel;
 import io.quorate.log.v1.TrashRecord;
 import io.quorate.log.v1.TrashRestore;
 import io.quorate.log.v1.TrashSummary;
+import io.quorate.message.v1.SavedMessage;
 import io.quorate.message.v1.SavedPart;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
@@ -183,7 +184,7 @@ final class Restorer implements AutoCloseable {
       }
       Trash.Step step;
       try {
-        SavedPart part = await(reading.part());
+        SavedPart part = partFor(target, record, await(reading.part()));
         boolean isByLimit = record.getLabel().getDisposal().getCause() == Disposal.Cause.NEW_LIMIT;
         Origin origin = isByLimit ? Origin.NEW_LIMIT : Origin.BROKER;
         step = await(node.target(client, target, restore.getProducer(), origin).store(part));
@@ -201,6 +202,23 @@ final class Restorer implements AutoCloseable {
       }
       maxMessages = (int) Math.min(SavedParts.MAX_MESSAGES, 2 * step.messages());
       return step.messages() > 0;
+    }
+
+    /**
+     * Expired dead letters expire again only in their own queue, and only if that passes them on.
+     * Any other queue would destroy them, or hide them from a user who wants to look at them.
+     */
+    private SavedPart partFor(QueueDefinition target, TrashRecord record, SavedPart part) {
+      if (!record.getGrowth().getHasExpiredLetters()
+          || (target.name().equals(TrashLabels.decode(record.getLabel()).definition().name())
+              && node.catalog().settings(target).deadLetterExchange() != null)) {
+        return part;
+      }
+      SavedPart.Builder lasting = part.toBuilder();
+      lasting.getMessagesBuilderList().stream()
+          .filter(message -> message.getTtlMs() == 0)
+          .forEach(SavedMessage.Builder::clearTtlMs);
+      return lasting.build();
     }
 
     private void report(TrashRecord record, String text, boolean isFinal)

@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param vhostId tells its virtual host from a later one of the same name
  * @param user empty for the operator, and null for the broker
  * @param newLimits with the cause NEW_LIMIT, the limits that have removed the messages
+ * @param hasExpiredLetters whether it has taken dead letters whose own time to live had ended. They
+ *     expire again when they return to their queue.
  * @param lastMs when it has taken its latest message
  * @param messages how many it has taken
  * @param remaining how many it still has
@@ -34,6 +36,7 @@ public record TrashEntry(
     Cause cause,
     @Nullable String user,
     DropLimits newLimits,
+    boolean hasExpiredLetters,
     long timeMs,
     long lastMs,
     long expiresMs,
