@@ -266,7 +266,9 @@ class ClusterMemberTest {
     }
     TestCluster.await(() -> confirmed.size() == 4_000 && collector.deliveries.size() == 3_000);
     long[] first =
-        collector.deliveries.subList(0, 2_900).stream().mapToLong(Delivery::getPosition).toArray();
+        List.copyOf(collector.deliveries).subList(0, 2_900).stream()
+            .mapToLong(Delivery::getPosition)
+            .toArray();
     cluster.broker(other).ack(queue, consumer.id(), first, true, outcome -> {});
     cluster.start(away);
     cluster.awaitOrTell(() -> appliedEverywhere(0));
