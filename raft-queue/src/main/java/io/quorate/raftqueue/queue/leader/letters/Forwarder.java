@@ -84,11 +84,14 @@ public abstract class Forwarder implements ReadOrder {
 
   private record Awaited(long number, Runnable task) {}
 
-  /** Maximum letters of a queue in flight. */
-  private static final int MAX_IN_FLIGHT = 256;
-
-  /** Maximum bytes of those in flight; a larger one goes alone. */
+  /** Maximum bytes of a queue's letters in flight; a larger one goes alone. */
   private static final long MAX_BYTES_IN_FLIGHT = 1 << 20;
+
+  /** A letter in flight counts so many bytes more, so that the number of small ones is bounded. */
+  private static final long OVERHEAD_BYTES = 256;
+
+  /** So many failed letters are tried again in a second, and so many parked ones. */
+  private static final int MAX_RETRIES = 256;
 
   /** About so many letters are listed ahead of those that were sent; the queue has the others. */
   private static final int MAX_WAITING = 1_024;
@@ -114,7 +117,6 @@ public abstract class Forwarder implements ReadOrder {
   /** False only if no listed letter is unwanted. */
   private boolean mayHaveUnwanted;
 
-  private int inFlight;
   private long bytesInFlight;
 
   private long lastRetried;
@@ -154,7 +156,7 @@ public abstract class Forwarder implements ReadOrder {
    */
   abstract boolean maySend(boolean anyFailed);
 
-  /** How many times the usual letters and bytes may be in flight. */
+  /** How many times the usual bytes may be in flight. */
   int windows() {
     return 1;
   }
@@ -273,10 +275,8 @@ public abstract class Forwarder implements ReadOrder {
         index(listed, letter.key, letter, !isEntering);
         index(byPosition, letter.position, letter, !isEntering);
       }
-      case SENT, SETTLED -> {
-        inFlight += isEntering ? 1 : -1;
-        setBytesInFlight(bytesInFlight + (isEntering ? letter.bytes : -letter.bytes));
-      }
+      case SENT, SETTLED ->
+          setBytesInFlight(bytesInFlight + (isEntering ? 1 : -1) * (letter.bytes + OVERHEAD_BYTES));
       case PARKING -> {}
     }
   }
@@ -332,7 +332,7 @@ public abstract class Forwarder implements ReadOrder {
 
   /** Whether no letter is about to leave the queue. */
   public boolean isIdle() {
-    return waiting.isEmpty() && inFlight == 0 && unlisted() == 0;
+    return waiting.isEmpty() && bytesInFlight == 0 && unlisted() == 0;
   }
 
   /**
@@ -346,7 +346,6 @@ public abstract class Forwarder implements ReadOrder {
     int windows = waiting.isEmpty() ? 1 : windows();
     Map.Entry<Long, Letter> next;
     while (!loading
-        && inFlight < windows * MAX_IN_FLIGHT
         && bytesInFlight < windows * MAX_BYTES_IN_FLIGHT
         && (next = firstWaiting(messages)) != null
         && maySend(!failed.isEmpty())) {
@@ -394,10 +393,10 @@ public abstract class Forwarder implements ReadOrder {
   private void rotateParked(QueueMessages messages) {
     if (parked.count() > 0) {
       scheduleRetry();
-      if (isResumeDue && waiting.size() < MAX_IN_FLIGHT && unlisted() == 0) {
+      if (isResumeDue && waiting.size() < MAX_RETRIES && unlisted() == 0) {
         isResumeDue = false;
         parkUnwanted();
-        parked.resume(messages, MAX_IN_FLIGHT, MAX_BYTES_IN_FLIGHT);
+        parked.resume(messages, MAX_RETRIES, MAX_BYTES_IN_FLIGHT);
       }
     }
   }
@@ -511,7 +510,7 @@ public abstract class Forwarder implements ReadOrder {
             retryScheduled = false;
             if (!isBusyRetrying()) {
               retryBytes = MAX_BYTES_IN_FLIGHT;
-              retry(MAX_IN_FLIGHT);
+              retry(MAX_RETRIES);
             }
             if (parked.count() > 0) {
               isResumeDue = true;
