@@ -10,8 +10,6 @@ import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
 import io.quorate.raftqueue.queue.leader.lifecycle.QueueLeader;
 import io.quorate.raftqueue.queue.leader.lifecycle.QueueLeaders;
 import io.quorate.raftqueue.queue.leader.turns.Phase;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -35,23 +33,22 @@ final class ShardStatistics {
   static StatsReply totals(QueueLeaders leaders, LeaderContext context, int busiest) {
     // All messages of a queue without a leader are ready.
     long ready = context.state().messageCount() - leaders.messagesOfDeletedQueues();
-    List<QueueLeader> queues = new ArrayList<>();
+    long inStreams = 0;
+    long unacked = 0;
+    int consumers = 0;
+    Busiest chosen = new Busiest(busiest);
     for (QueueLeader queue : leaders.all()) {
       QueueState state = queue.state();
       ready -= state == null ? 0 : state.length();
       QueueDefinition definition = context.definitions().find(queue.id());
       if (definition == null || definition.has(QueueRole.Rule.IS_COUNTED)) {
-        queues.add(queue);
+        Busy one = Busy.of(queue);
+        ready += one.ready();
+        inStreams += definition != null && definition.isStream() ? one.ready() : 0;
+        unacked += one.unacked();
+        consumers += queue.consumers().count();
+        chosen.offer(one);
       }
-    }
-    long inStreams = 0;
-    long unacked = 0;
-    int consumers = 0;
-    for (QueueLeader queue : queues) {
-      ready += queue.readyCount();
-      inStreams += context.definitions().isStream(queue.id()) ? queue.readyCount() : 0;
-      unacked += queue.statistics().unackedCount();
-      consumers += queue.consumers().count();
     }
     StatsReply.Builder totals =
         StatsReply.newBuilder()
@@ -65,8 +62,9 @@ final class ShardStatistics {
           .limit(busiest)
           .map(queue -> leaders.inspect(queue.id()))
           .filter(Objects::nonNull)
-          .forEach(queues::add);
-      for (QueueLeader queue : busiest(queues, busiest)) {
+          .map(Busy::of)
+          .forEach(chosen::offer);
+      for (QueueLeader queue : chosen.queues()) {
         totals.addQueuesBuilder().setQueueId(queue.id()).setStats(queue.statistics().inDetail());
       }
     }
@@ -92,31 +90,48 @@ final class ShardStatistics {
     return reply.build();
   }
 
-  /** Those with the most traffic, and those with the most messages: so many of each. */
-  private static Collection<QueueLeader> busiest(List<QueueLeader> queues, int count) {
-    PriorityQueue<Busy> busiest = new PriorityQueue<>(Busy.BY_TRAFFIC); // the least one on top
-    PriorityQueue<Busy> longest = new PriorityQueue<>(Busy.BY_MESSAGES);
-    for (QueueLeader queue : queues) {
-      long messages = queue.readyCount() + queue.statistics().unackedCount();
-      Busy one = new Busy(queue, queue.statistics().traffic(), messages);
-      addTo(busiest, one, count);
-      addTo(longest, one, count);
+  /** The queues with the most traffic, and those with the most messages: so many of each. */
+  private static final class Busiest {
+    // Each has its least queue on top.
+    private final PriorityQueue<Busy> byTraffic = new PriorityQueue<>(Busy.BY_TRAFFIC);
+    private final PriorityQueue<Busy> byMessages = new PriorityQueue<>(Busy.BY_MESSAGES);
+    private final int count;
+
+    Busiest(int count) {
+      this.count = count;
     }
-    return Stream.concat(busiest.stream(), longest.stream()).map(Busy::queue).distinct().toList();
+
+    void offer(Busy one) {
+      offer(byTraffic, one);
+      offer(byMessages, one);
+    }
+
+    private void offer(PriorityQueue<Busy> chosen, Busy one) {
+      if (chosen.size() < count) {
+        chosen.add(one);
+      } else if (count > 0 && chosen.comparator().compare(one, chosen.element()) > 0) {
+        chosen.remove();
+        chosen.add(one);
+      }
+    }
+
+    List<QueueLeader> queues() {
+      return Stream.concat(byTraffic.stream(), byMessages.stream())
+          .map(Busy::queue)
+          .distinct()
+          .toList();
+    }
   }
 
-  private static void addTo(PriorityQueue<Busy> chosen, Busy one, int count) {
-    if (chosen.size() < count) {
-      chosen.add(one);
-    } else if (chosen.comparator().compare(one, chosen.element()) > 0) {
-      chosen.remove();
-      chosen.add(one);
-    }
-  }
-
-  private record Busy(QueueLeader queue, double traffic, long messages) {
-    static final Comparator<Busy> BY_MESSAGES = Comparator.comparingLong(Busy::messages);
+  private record Busy(QueueLeader queue, double traffic, long ready, long unacked) {
+    static final Comparator<Busy> BY_MESSAGES =
+        Comparator.comparingLong(one -> one.ready() + one.unacked());
     static final Comparator<Busy> BY_TRAFFIC =
         Comparator.comparingDouble(Busy::traffic).thenComparing(BY_MESSAGES);
+
+    static Busy of(QueueLeader queue) {
+      QueueLeader.Statistics figures = queue.statistics();
+      return new Busy(queue, figures.traffic(), queue.readyCount(), figures.unackedCount());
+    }
   }
 }

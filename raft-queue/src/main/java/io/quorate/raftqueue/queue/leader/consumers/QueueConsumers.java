@@ -152,7 +152,11 @@ public final class QueueConsumers {
   }
 
   public int count() {
-    return (int) consumers.stream().filter(Consumer::isActive).count();
+    int count = 0;
+    for (Consumer consumer : consumers) { // the sums of a shard ask each of its queues
+      count += consumer.isActive() ? 1 : 0;
+    }
+    return count;
   }
 
   public boolean anyActive() {
