@@ -1,6 +1,7 @@
 package io.quorate.amqp.protocol;
 
 import io.quorate.frontend.wire.OctetText;
+import io.quorate.raftqueue.api.catalog.ChangeCommand;
 
 /**
  * An error that closes a channel or a connection with a reply code and a text. It has no stack
@@ -56,8 +57,14 @@ public final class ProtocolException extends RuntimeException {
    * a short string.
    */
   public String replyText() {
-    return OctetText.truncate(
-        replyCode.name() + " - " + message(), FieldWriter.MAX_SHORT_STRING_OCTETS);
+    String fitted = "";
+    for (String form : ChangeCommand.formsOf(replyCode.name() + " - " + message())) {
+      fitted = OctetText.truncate(form, FieldWriter.MAX_SHORT_STRING_OCTETS);
+      if (fitted.equals(form)) {
+        break;
+      }
+    }
+    return fitted;
   }
 
   /** Whether it closes the connection, not only the channel. */

@@ -22,7 +22,9 @@ record Limits(QuorateSide quorate) {
 
   /** The settings without the extra room. */
   static QueueSettings own(Catalog catalog, QueueDefinition queue) {
-    return catalog.settings(queue.withArguments(ExtraRoom.NONE.into(queue.arguments())));
+    return catalog
+        .policiesAfter(List.of())
+        .settings(queue.withArguments(ExtraRoom.NONE.into(queue.arguments())));
   }
 
   /**

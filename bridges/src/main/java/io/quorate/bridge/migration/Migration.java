@@ -6,6 +6,7 @@ import io.quorate.raftqueue.api.admin.Migrations.Force;
 import io.quorate.raftqueue.api.admin.Migrations.Phase;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.MigrationParameter;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import java.util.HashMap;
 import java.util.List;
@@ -60,9 +61,9 @@ record Migration(
             String.valueOf(value.get("user")),
             String.valueOf(value.get("password")),
             Boolean.TRUE.equals(value.get("impersonates"))),
-        texts(value.get("vhosts")),
+        texts(value.get(MigrationParameter.VHOSTS)),
         list(value.get("held")).stream().map(Migration::texts).toList(),
-        Phase.valueOf(String.valueOf(value.get("phase"))),
+        Phase.valueOf(String.valueOf(value.get(MigrationParameter.PHASE))),
         Force.valueOf(String.valueOf(value.get("force"))),
         ((Number) Objects.requireNonNull(value.get("started"))).longValue(),
         stored.revision(),
@@ -86,16 +87,26 @@ record Migration(
     Map<String, Object> value =
         new HashMap<>(
             Map.of(
-                "apis", rabbit.apis().stream().map(Migration::text).toList(),
-                "brokers", rabbit.brokers().stream().map(Migration::text).toList(),
-                "user", rabbit.user(),
-                "password", phase.isOver() ? "" : rabbit.password(),
-                "impersonates", rabbit.mayImpersonate(),
-                "vhosts", vhosts,
-                "held", held,
-                "phase", phase.name(),
-                "force", force.name(),
-                "started", startedAtMs));
+                "apis",
+                rabbit.apis().stream().map(Migration::text).toList(),
+                "brokers",
+                rabbit.brokers().stream().map(Migration::text).toList(),
+                "user",
+                rabbit.user(),
+                "password",
+                phase.isOver() ? "" : rabbit.password(),
+                "impersonates",
+                rabbit.mayImpersonate(),
+                MigrationParameter.VHOSTS,
+                vhosts,
+                "held",
+                held,
+                MigrationParameter.PHASE,
+                phase.name(),
+                "force",
+                force.name(),
+                "started",
+                startedAtMs));
     value.put("leaves-streams", terms.leavesStreams());
     value.put("amqp10-queues", terms.amqp10Queues());
     value.put("version-4", terms.isVersion4());

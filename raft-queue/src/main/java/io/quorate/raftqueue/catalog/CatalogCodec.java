@@ -108,6 +108,13 @@ public final class CatalogCodec {
           CatalogOperation.PutQueueArguments.newBuilder()
               .setQueueId(c.id())
               .setArguments(TableCodec.encode(c.arguments())));
+    } else if (change instanceof CatalogChange.ChangeQueue c) {
+      operation
+          .getChangeQueueBuilder()
+          .setQueueId(c.id())
+          .setFrom(TableCodec.encode(c.from()))
+          .setTo(TableCodec.encode(c.to()))
+          .setIsStrict(c.isStrict());
     } else if (change instanceof DeleteQueue c) {
       operation.setDeleteQueue(CatalogOperation.DeleteQueue.newBuilder().setQueueId(c.id()));
     } else if (change instanceof DeleteReplacedQueue c) {
@@ -193,6 +200,14 @@ public final class CatalogCodec {
         CatalogOperation.PutQueueArguments c = operation.getPutQueueArguments();
         yield new PutQueueArguments(c.getQueueId(), TableCodec.decode(c.getArguments()));
       }
+      case CHANGE_QUEUE -> {
+        CatalogOperation.ChangeQueue c = operation.getChangeQueue();
+        yield new CatalogChange.ChangeQueue(
+            c.getQueueId(),
+            TableCodec.decode(c.getFrom()),
+            TableCodec.decode(c.getTo()),
+            c.getIsStrict());
+      }
       case DELETE_QUEUE -> {
         CatalogOperation.DeleteQueue c = operation.getDeleteQueue();
         if (c.getLeavesRemnant()) {
@@ -248,6 +263,7 @@ public final class CatalogCodec {
         c.exclusive(),
         c.autoDelete(),
         c.owner(),
-        c.arguments());
+        c.arguments(),
+        QueueCommands.formerOf(c));
   }
 }

@@ -161,6 +161,8 @@ final class CatalogState {
       return inVhost(c.vhost(), v -> declareQueue(v, c, verdict));
     } else if (change instanceof PutQueueArguments c) {
       return putArguments(c, verdict);
+    } else if (change instanceof CatalogChange.ChangeQueue c) {
+      return changeQueue(c, verdict);
     } else if (change instanceof DeleteQueue c) {
       return deleteQueue(queue(c.id(), false), Vhost::removeQueue);
     } else if (change instanceof DeleteReplacedQueue c) {
@@ -313,6 +315,27 @@ final class CatalogState {
       changes.addRedefinedQueue(after);
     }
     return refused == null ? CommandResult.DONE : refused;
+  }
+
+  private CommandResult changeQueue(CatalogChange.ChangeQueue command, Verdict verdict) {
+    Refused refused = verdict.refusal();
+    QueueDestination queue = queue(command.id(), false);
+    if (refused != null || queue == null) {
+      return refused == null ? QueueChanges.GONE : refused;
+    }
+    QueueDefinition before = queue.definition();
+    Refused conflict = QueueChanges.conflict(before, command);
+    if (conflict != null) {
+      return conflict;
+    }
+    QueueDefinition after = QueueChanges.apply(before, command);
+    if (!after.equals(before)) {
+      requireVhost(after.vhost()).routes().redefine(queue, after);
+      policies = policies.renewed(); // afterwards, so that who sees it reads the new arguments
+      changes.note(before, after);
+      changes.addRedefinedQueue(after);
+    }
+    return CommandResult.DONE;
   }
 
   private @Nullable QueueDestination queue(long id, boolean isRemnant) {

@@ -8,10 +8,12 @@ import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.Catalog.Effect;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.DefinitionName;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.catalog.routing.TableValues;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -44,8 +46,7 @@ final class ChangeChecks {
     if (state.membership().isLevelTooLow() && !isOfNodes(change)) {
       throw RefusedException.levelTooLow();
     }
-    CatalogChange complete =
-        state.withQueueType(bodyOf(change), defaultQueueType); // the log has complete declarations
+    CatalogChange complete = complete(state, change);
     CatalogProposal.Builder proposal =
         CatalogProposal.newBuilder().setOperation(encodeSupported(complete));
     // Not in apply: heaps differ, and replicas must apply an entry alike.
@@ -70,6 +71,19 @@ final class ChangeChecks {
       }
     }
     return requireFit(proposal.build());
+  }
+
+  /** The change as the log gets it, where no declaration lacks its type. */
+  private CatalogChange complete(CatalogState state, CatalogChange change) {
+    CatalogChange body = bodyOf(change);
+    if (body instanceof CatalogChange.DeclareQueue c
+        && state.membership().level() < Release.LEVEL_5) {
+      // A backup can come from a cluster of a higher level, and release 0.4.0 would drop them.
+      body = c.withoutPreviousArguments();
+    }
+    return body instanceof CatalogChange.ChangeQueue c
+        ? QueueChanges.normalize(c)
+        : state.withQueueType(body, defaultQueueType);
   }
 
   private static CatalogChange bodyOf(CatalogChange change) {
@@ -112,6 +126,8 @@ final class ChangeChecks {
   private boolean isAddition(CatalogChange change) {
     if (change instanceof CatalogChange.DeclareQueue c) {
       return catalog.queue(c.vhost(), c.name()) == null;
+    } else if (change instanceof CatalogChange.ChangeQueue c) {
+      return TableValues.memory(c.to()) > TableValues.memory(c.from());
     } else if (change instanceof CatalogChange.DeclareExchange c) {
       return catalog.exchange(c.exchange().vhost(), c.exchange().name()) == null;
     }
@@ -146,7 +162,21 @@ final class ChangeChecks {
       throw QueueArguments.needsUpgrade("retry-counts=" + c.vhost().retryCounts().label())
           .toException();
     }
+    if (change instanceof CatalogChange.ChangeQueue c) {
+      requireSupported(c);
+    }
     return requireFit(CatalogCodec.encode(change));
+  }
+
+  private void requireSupported(CatalogChange.ChangeQueue change) {
+    if (catalog.membership().level() < Release.LEVEL_5) {
+      throw QueueArguments.needsUpgrade("queue change").toException();
+    }
+    QueueDefinition queue = catalog.queue(change.id());
+    if (queue != null) {
+      RequestCheck.require(
+          QueueCommands.declaration(queue.withArguments(change.to())), transformationProblem);
+    }
   }
 
   /** Every release reads these changes, and the level cannot rise without them. */
@@ -181,7 +211,7 @@ final class ChangeChecks {
   }
 
   private @Nullable RefusedException refusal(CatalogState state, CatalogChange change) {
-    CatalogChange complete = state.withQueueType(bodyOf(change), defaultQueueType);
+    CatalogChange complete = complete(state, change);
     try {
       encodeSupported(complete);
     } catch (RefusedException e) {

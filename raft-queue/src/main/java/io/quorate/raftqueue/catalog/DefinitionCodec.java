@@ -71,6 +71,13 @@ final class DefinitionCodec {
     if (queue.owner() != null) {
       stored.setOwner(queue.owner());
     }
+    if (queue.former() != null) {
+      stored.setDeclaredArguments(TableCodec.encode(queue.declaredArguments()));
+    }
+    Map<String, Object> previous = queue.previousArguments();
+    if (previous != null) {
+      stored.setPreviousArguments(TableCodec.encode(previous));
+    }
     return stored.build();
   }
 
@@ -83,7 +90,14 @@ final class DefinitionCodec {
         stored.getExclusive(),
         stored.getAutoDelete(),
         stored.hasOwner() ? stored.getOwner() : null,
-        TableCodec.decode(stored.getArguments()));
+        TableCodec.decode(stored.getArguments()),
+        stored.hasDeclaredArguments() ? decodeFormer(stored) : null);
+  }
+
+  private static QueueDefinition.Former decodeFormer(StoredQueue stored) {
+    return new QueueDefinition.Former(
+        TableCodec.decode(stored.getDeclaredArguments()),
+        stored.hasPreviousArguments() ? TableCodec.decode(stored.getPreviousArguments()) : null);
   }
 
   static StoredBinding encode(BindingDefinition binding) {

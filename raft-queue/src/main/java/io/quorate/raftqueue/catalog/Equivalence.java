@@ -2,6 +2,8 @@ package io.quorate.raftqueue.catalog;
 
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.TableValues;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -11,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class Equivalence {
 
   private final String subject;
+  private final List<String> differing = new ArrayList<>();
   private @Nullable Refused difference;
 
   /**
@@ -53,7 +56,13 @@ final class Equivalence {
     return difference;
   }
 
+  /** The names of all properties and arguments that differ. */
+  List<String> differing() {
+    return differing;
+  }
+
   private void refuse(String name, String text) {
+    differing.add(name);
     if (difference == null) {
       difference =
           Refusals.precondition("inequivalent arg '" + name + "' for " + subject + ": " + text);

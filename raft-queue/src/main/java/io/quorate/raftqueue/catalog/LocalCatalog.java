@@ -319,7 +319,10 @@ public final class LocalCatalog implements Catalog {
 
   @Override
   public QueueSettings settings(QueueDefinition queue) {
-    return state.policies().settings(queue);
+    QueueDefinition present = queue(queue.vhost(), queue.name());
+    return state
+        .policies()
+        .settings(present != null && present.ref().id() == queue.ref().id() ? present : queue);
   }
 
   @Override

@@ -135,6 +135,11 @@ final class Policies {
             rule == RetryCounts.ALL ? retryCounts.minus(vhost) : retryCounts.plus(vhost, rule));
   }
 
+  /** The same policies in another object, so that leaders read their settings again. */
+  Policies renewed() {
+    return new Policies(byName, inOrder, index, patterns, keyCounts, changes, retryCounts);
+  }
+
   private RetryCounts retryCounts(String vhost) {
     return retryCounts.getOrDefault(vhost, RetryCounts.ALL);
   }

@@ -180,7 +180,8 @@ public final class QueueArguments {
         c.autoDelete(),
         c.owner(),
         c.shard(),
-        typed);
+        typed,
+        c.previousArguments());
   }
 
   /** Refuses a transformation that this version cannot run, also for a queue that exists. */

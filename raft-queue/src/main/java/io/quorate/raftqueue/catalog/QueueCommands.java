@@ -9,6 +9,7 @@ import io.quorate.raftqueue.api.catalog.TransitQueue;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.QueueDestination;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -33,10 +34,18 @@ final class QueueCommands {
         || (current.exclusive() && !Objects.equals(current.owner(), command.owner()))) {
       return Refusals.locked(current.vhost(), current.name());
     }
-    Refused difference = difference(command, current, verdict, level);
-    return difference == null
-        ? new CommandResult.Accepted(new CatalogResult.Queue(current, false))
-        : difference;
+    Equivalence present = compare(command, current, verdict, level);
+    Refused difference = present.difference();
+    Map<String, Object> previous = current.previousArguments();
+    if (difference == null
+        || (previous != null
+            && compare(command, current.withArguments(previous), verdict, level).difference()
+                == null)) {
+      return new CommandResult.Accepted(new CatalogResult.Queue(current, false));
+    }
+    return Refusals.precondition(
+        difference.text()
+            + QueueChanges.advice(current, present.differing(), command, verdict, level));
   }
 
   /** The queue beside which a new transit queue has to be; null for others, and at level 1. */
@@ -76,7 +85,8 @@ final class QueueCommands {
         queue.autoDelete(),
         queue.owner(),
         queue.ref().shard(),
-        queue.arguments());
+        queue.arguments(),
+        queue.previousArguments());
   }
 
   static QueueDefinition definition(DeclareQueue command, long id) {
@@ -88,11 +98,18 @@ final class QueueCommands {
         command.exclusive(),
         command.autoDelete(),
         command.exclusive() ? command.owner() : null,
-        command.arguments());
+        command.arguments(),
+        formerOf(command));
+  }
+
+  static QueueDefinition.@Nullable Former formerOf(DeclareQueue command) {
+    return command.previousArguments() == null
+        ? null
+        : new QueueDefinition.Former(command.arguments(), command.previousArguments());
   }
 
   /** Ignores the durability of exclusive queues: they are deleted with their connection. */
-  private static @Nullable Refused difference(
+  private static Equivalence compare(
       DeclareQueue received, QueueDefinition current, Verdict verdict, int level) {
     return new Equivalence(Refusals.queue(current.vhost(), current.name()))
         .property(
@@ -105,7 +122,6 @@ final class QueueCommands {
             QueueArguments.comparable(current.arguments()),
             name ->
                 QueueArguments.isQueueProperty(
-                    name, QueueType.of(current.arguments()), verdict, level))
-        .difference();
+                    name, QueueType.of(current.arguments()), verdict, level));
   }
 }

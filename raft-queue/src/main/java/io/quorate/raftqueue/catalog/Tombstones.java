@@ -134,7 +134,8 @@ final class Tombstones {
     StoredQueue whole = DefinitionCodec.encode(queue);
     return whole.getSerializedSize() <= MAX_LABEL_BYTES / 2
         ? whole
-        : DefinitionCodec.encode(queue.withArguments(Map.of("x-queue-type", queue.type())));
+        : DefinitionCodec.encode(
+            queue.withArguments(Map.of("x-queue-type", queue.type())).withFormer(null));
   }
 
   /**

@@ -4,8 +4,10 @@ import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareQueue;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.MigrationParameter;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueArgument;
+import io.quorate.raftqueue.api.catalog.QueueChangeRules;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueMove;
 import io.quorate.raftqueue.api.catalog.QueueRole;
@@ -113,6 +115,8 @@ final class Validity {
       return queue == null
           ? Refusals.precondition("this node does not know queue " + c.id() + "; try again")
           : checkArguments(queue, queue.withArguments(c.arguments()));
+    } else if (change instanceof CatalogChange.ChangeQueue c) {
+      return checkChange(c, state);
     } else if (change instanceof CatalogChange.MoveQueue c) {
       return checkMove(c.id(), state);
     } else if (change instanceof CatalogChange.DeclareExchange c) {
@@ -140,6 +144,30 @@ final class Validity {
         ? null
         : Refusals.precondition(
             Refusals.queue(queue.vhost(), queue.name()) + " cannot move: " + obstacle);
+  }
+
+  private static @Nullable Refused checkChange(
+      CatalogChange.ChangeQueue change, CatalogState state) {
+    QueueDefinition stored = queue(state, change.id());
+    if (stored == null) {
+      return QueueChanges.GONE;
+    }
+    QueueDefinition before = stored.withArguments(change.from());
+    QueueDefinition after = stored.withArguments(change.to());
+    String obstacle =
+        QueueChangeRules.obstacle(before, QueueChanges.differing(change.from(), change.to()));
+    if (obstacle != null) {
+      return QueueChanges.refusal(before, obstacle);
+    } else if (after.role() != before.role()) {
+      return QueueChanges.refusal(
+          before, "with these arguments it would be a queue of the broker itself");
+    } else if (MigrationParameter.isUnderWay(
+        state.parameters().get("", MigrationParameter.NAME, MigrationParameter.NAME),
+        before.vhost())) {
+      // The two brokers declare each other's queues, and RabbitMQ could not follow.
+      return QueueChanges.refusal(before, "it is being migrated");
+    }
+    return checkArguments(before, after);
   }
 
   private static @Nullable Refused checkArguments(QueueDefinition before, QueueDefinition after) {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The limits under which the messages of a queue came. It is empty while the queue has had only the
- * limits of its own arguments. Immutable.
+ * limits of its declaration. Immutable.
  *
  * <p>Invariant: it names no lower limit for a message than the one that held when it came.
  */

@@ -29,9 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the transformation of a queue, which policies can change, to its deliveries. A message
- * whose transformation fails is delivered as it was published, with the header {@link #ERROR},
- * unless the steps were to hide parts of it.
+ * Applies the transformation of a queue, which can change, to its deliveries. A message whose
+ * transformation fails is delivered as it was published, with the header {@link #ERROR}, unless the
+ * steps were to hide parts of it.
  */
 public final class QueueTransformation {
 

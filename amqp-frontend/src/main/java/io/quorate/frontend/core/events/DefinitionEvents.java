@@ -38,7 +38,7 @@ final class DefinitionEvents {
     String verb = exists ? ".created" : ".deleted";
     Object subject = exists ? change.after() : change.before();
     if (subject instanceof QueueDefinition queue && queue.has(QueueRole.Rule.IS_LISTED)) {
-      add(queue(queue, exists));
+      add(exists && change.before() != null ? changed(queue) : queue(queue, exists));
     } else if (subject instanceof ExchangeDefinition one && !InternalQueues.isOwnExchange(one)) {
       add(exchange(one, exists));
     } else if (subject instanceof BindingDefinition binding
@@ -80,6 +80,12 @@ final class DefinitionEvents {
             .with("exclusive", queue.exclusive())
             .withTable("arguments", queue.arguments())
         : event;
+  }
+
+  /** RabbitMQ has no such event. */
+  private static BrokerEvent changed(QueueDefinition queue) {
+    return named("queue.changed", queue.vhost(), queue.name())
+        .withTable("arguments", queue.arguments());
   }
 
   private BrokerEvent exchange(ExchangeDefinition exchange, boolean exists) {

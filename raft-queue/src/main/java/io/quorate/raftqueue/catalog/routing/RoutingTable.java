@@ -124,7 +124,12 @@ public final class RoutingTable {
       unlimitedCount += queue.definition().has(QueueRole.Rule.IS_LIMITED) ? 0 : sign;
     }
 
-    onMemory.accept(sign * memory(queue.name(), arguments));
+    QueueDefinition.Former former = queue.definition().former();
+    long ofFormer =
+        former == null
+            ? 0
+            : TableValues.memory(former.declared()) + TableValues.memory(former.previous());
+    onMemory.accept(sign * (memory(queue.name(), arguments) + ofFormer));
     countKeyHeader(arguments, sign);
   }
 

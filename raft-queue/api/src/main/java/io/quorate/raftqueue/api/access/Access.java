@@ -165,17 +165,35 @@ public final class Access {
       throw refused("declaration of the broker's own queue '" + queue + "'");
     }
     requireTransitSource(arguments);
-    if (arguments.get("x-dead-letter-exchange") instanceof String deadLetters
-        && (existing == null || !hasSameDeadLetters(existing, arguments))) {
+    if (existing == null
+        || !(hasSameDeadLetters(existing.arguments(), arguments)
+            || hasSameDeadLetters(existing.previousArguments(), arguments))) {
+      requireDeadLetters(queue, arguments);
+    }
+  }
+
+  /**
+   * Needs the rights for a new queue with these arguments, also if its dead-letter exchange stays:
+   * a lower limit sends the waiting messages there.
+   */
+  public void changeQueue(String queue, Map<String, ?> arguments) {
+    requireQueue(Right.CONFIGURE, queue);
+    requireDeadLetters(queue, arguments);
+  }
+
+  private void requireDeadLetters(String queue, Map<String, ?> arguments) {
+    if (arguments.get("x-dead-letter-exchange") instanceof String deadLetters) {
       requireQueue(Right.READ, queue);
       requireExchange(Right.WRITE, deadLetters);
     }
   }
 
   /** The key counts too: the queue may be deleted just now, and then the new arguments apply. */
-  private static boolean hasSameDeadLetters(QueueDefinition existing, Map<String, ?> arguments) {
-    return Stream.of("x-dead-letter-exchange", "x-dead-letter-routing-key")
-        .allMatch(name -> Objects.equals(arguments.get(name), existing.arguments().get(name)));
+  private static boolean hasSameDeadLetters(
+      @Nullable Map<String, ?> stored, Map<String, ?> arguments) {
+    return stored != null
+        && Stream.of("x-dead-letter-exchange", "x-dead-letter-routing-key")
+            .allMatch(name -> Objects.equals(arguments.get(name), stored.get(name)));
   }
 
   /** For a queue that the broker declares for the user: only its arguments need rights. */

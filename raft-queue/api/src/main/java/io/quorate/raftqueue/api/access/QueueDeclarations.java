@@ -23,13 +23,32 @@ public final class QueueDeclarations {
    * A queue as a client asks for it.
    *
    * @param exclusive whether it belongs to the connection that declares it
+   * @param previousArguments see {@link DeclareQueue}
    */
   public record NewQueue(
       String name,
       boolean durable,
       boolean exclusive,
       boolean autoDelete,
-      Map<String, Object> arguments) {}
+      Map<String, Object> arguments,
+      @Nullable Map<String, Object> previousArguments) {
+
+    /** A queue without previous arguments. */
+    public NewQueue(
+        String name,
+        boolean durable,
+        boolean exclusive,
+        boolean autoDelete,
+        Map<String, Object> arguments) {
+      this(name, durable, exclusive, autoDelete, arguments, null);
+    }
+
+    /** A queue from the trash or from a backup, which accepts the same declarations again. */
+    public static NewQueue restored(QueueDefinition saved, String name) {
+      return new NewQueue(
+          name, true, false, saved.autoDelete(), saved.arguments(), saved.previousArguments());
+    }
+  }
 
   /**
    * @param isNew whether the queue did not exist before
@@ -66,7 +85,8 @@ public final class QueueDeclarations {
         queue.autoDelete(),
         owner,
         queue.durable() && owner == null ? shard(vhost, queue, isBalanced) : broker.localShard(),
-        ExtraRoom.NONE.into(withoutUndefinedType(queue.arguments())));
+        ExtraRoom.NONE.into(withoutUndefinedType(queue.arguments())),
+        queue.previousArguments());
   }
 
   /** A transit queue is beside its source, so that one log entry moves a message. */

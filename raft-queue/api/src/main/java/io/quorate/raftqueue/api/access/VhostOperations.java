@@ -14,6 +14,7 @@ import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.message.DeleteCondition;
 import io.quorate.raftqueue.api.stats.QueueStats;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -51,7 +52,8 @@ public final class VhostOperations {
 
   /**
    * @param changes makes the changes of {@link #declareExchange}, {@link #deleteExchange}, {@link
-   *     #putQueue}, {@link #bind} and {@link #unbind}; for a plan it only checks them
+   *     #putQueue}, {@link #changeQueue}, {@link #bind} and {@link #unbind}; for a plan it only
+   *     checks them
    */
   public VhostOperations(
       Broker broker,
@@ -154,6 +156,20 @@ public final class VhostOperations {
   private CompletableFuture<Declared> declare(NewQueue queue) {
     QueueDeclarations declarations = new QueueDeclarations(broker, access.userName());
     return declarations.declare(declarations.place(vhost, queue, connection));
+  }
+
+  // ---- changing queues
+
+  /** Finds a queue for a user who may configure it. Fails with NOT_FOUND. */
+  public CompletableFuture<QueueDefinition> changeableQueue(String name) {
+    access.changeQueue(name, Map.of());
+    return broker.refreshCatalog().thenCompose(refreshed -> findQueue(name));
+  }
+
+  /** Gives a queue other arguments. Completes with true. */
+  public CompletableFuture<Boolean> changeQueue(String name, CatalogChange.ChangeQueue change) {
+    access.changeQueue(name, change.to());
+    return change(change, true);
   }
 
   // ---- finding queues

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.api.admin;
 
+import io.quorate.raftqueue.api.catalog.MigrationParameter;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.List;
 import java.util.Locale;
@@ -16,7 +17,7 @@ public interface Migrations {
    * The component of the parameter that stores the migration, and the kind of its bridges. Users
    * cannot set or read it.
    */
-  String COMPONENT = "migration";
+  String COMPONENT = MigrationParameter.NAME;
 
   /** Reads RabbitMQ and tries its AMQP port. Changes nothing. */
   CompletableFuture<Survey> survey(Source source);

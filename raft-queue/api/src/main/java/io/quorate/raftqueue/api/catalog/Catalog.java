@@ -72,7 +72,10 @@ public interface Catalog extends QueuePlaces {
     return QueueMove.obstacle(queue, transitQueuesOf(queue));
   }
 
-  /** The settings of a queue that are in force now. Matches patterns: not for each message. */
+  /**
+   * The settings of a queue that are in force now, also if its arguments have changed since the
+   * caller got the definition. Matches patterns: not for each message.
+   */
   QueueSettings settings(QueueDefinition queue);
 
   /** Another object whenever {@link #settings} may have changed. Cheap enough for each message. */

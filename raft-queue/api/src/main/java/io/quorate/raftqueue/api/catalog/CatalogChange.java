@@ -34,6 +34,7 @@ public sealed interface CatalogChange {
    * if it exists with other properties, RESOURCE_LOCKED if another connection owns it.
    *
    * @param shard where to put it if it is new
+   * @param previousArguments of a queue that returns from the trash or from a backup; else null
    */
   record DeclareQueue(
       String vhost,
@@ -43,12 +44,49 @@ public sealed interface CatalogChange {
       boolean autoDelete,
       @Nullable String owner,
       int shard,
-      Map<String, Object> arguments)
-      implements CatalogChange {}
+      Map<String, Object> arguments,
+      @Nullable Map<String, Object> previousArguments)
+      implements CatalogChange {
+
+    /** A declaration without previous arguments. */
+    public DeclareQueue(
+        String vhost,
+        String name,
+        boolean durable,
+        boolean exclusive,
+        boolean autoDelete,
+        @Nullable String owner,
+        int shard,
+        Map<String, Object> arguments) {
+      this(vhost, name, durable, exclusive, autoDelete, owner, shard, arguments, null);
+    }
+
+    public DeclareQueue withoutPreviousArguments() {
+      return new DeclareQueue(vhost, name, durable, exclusive, autoDelete, owner, shard, arguments);
+    }
+  }
 
   /**
-   * Replaces the arguments of the queue with this id; one that does not exist is no error. Its
-   * leader follows them when the queue is declared again ({@code Broker.redeclare}).
+   * Gives a queue the arguments that a user asks for, as far as {@link QueueChangeRules} allows.
+   * The arguments that it had become its {@link QueueDefinition#previousArguments}. Refused with
+   * NOT_FOUND without the queue, and with PRECONDITION_FAILED if it has neither of the two tables:
+   * it was changed meanwhile.
+   *
+   * @param from all arguments that it has
+   * @param to all arguments that it gets
+   * @param isStrict whether it keeps no previous arguments, also if no argument changes
+   */
+  record ChangeQueue(long id, Map<String, Object> from, Map<String, Object> to, boolean isStrict)
+      implements CatalogChange {
+
+    public static ChangeQueue of(QueueDefinition queue, Map<String, Object> to, boolean isStrict) {
+      return new ChangeQueue(queue.ref().id(), queue.arguments(), to, isStrict);
+    }
+  }
+
+  /**
+   * Replaces the arguments in which the broker keeps its own state; a missing queue is no error.
+   * Its leader follows them when the queue is declared again ({@code Broker.redeclare}).
    */
   record PutQueueArguments(long id, Map<String, Object> arguments) implements CatalogChange {}
 

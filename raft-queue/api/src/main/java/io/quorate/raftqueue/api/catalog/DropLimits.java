@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The limits by which a queue or a stream drops messages, and which a policy can change. {@link
+ * The limits by which a queue or a stream drops messages, and which can change. {@link
  * QueueSettings} has their meanings.
  */
 public record DropLimits(long messageTtl, long maxLength, long maxBytes, long maxAgeMs) {
@@ -25,9 +25,9 @@ public record DropLimits(long messageTtl, long maxLength, long maxBytes, long ma
         settings.maxAgeMs());
   }
 
-  /** Those that a queue has without any policy. */
-  public static DropLimits ofArguments(QueueDefinition queue) {
-    return of(QueueSettings.of(queue.arguments(), Map.of(), Map.of()));
+  /** Those that a queue had without any policy when it was declared. */
+  public static DropLimits ofDeclaration(QueueDefinition queue) {
+    return of(QueueSettings.of(queue.declaredArguments(), Map.of(), Map.of()));
   }
 
   /** Leaves out each limit that is not lower than its counterpart. */

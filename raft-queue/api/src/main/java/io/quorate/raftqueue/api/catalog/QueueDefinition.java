@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * @param owner for an exclusive queue the connection that owns it, else null
  * @param arguments AMQP table values as Java objects (see {@link CatalogChange})
+ * @param former null unless a {@link CatalogChange.ChangeQueue} has changed it
  */
 public record QueueDefinition(
     QueueRef ref,
@@ -16,16 +17,56 @@ public record QueueDefinition(
     boolean exclusive,
     boolean autoDelete,
     @Nullable String owner,
-    Map<String, Object> arguments) {
+    Map<String, Object> arguments,
+    @Nullable Former former) {
+
+  /**
+   * The arguments that a changed queue has had.
+   *
+   * @param declared the first ones. Their limits held for each message of which its shard has
+   *     recorded no others
+   * @param previous those before the last change, which a declaration may have too; null if they
+   *     are forgotten
+   */
+  public record Former(Map<String, Object> declared, @Nullable Map<String, Object> previous) {}
+
+  /** A queue that was never changed. */
+  public QueueDefinition(
+      QueueRef ref,
+      String vhost,
+      String name,
+      boolean durable,
+      boolean exclusive,
+      boolean autoDelete,
+      @Nullable String owner,
+      Map<String, Object> arguments) {
+    this(ref, vhost, name, durable, exclusive, autoDelete, owner, arguments, null);
+  }
 
   public QueueDefinition withArguments(Map<String, Object> others) {
-    return new QueueDefinition(ref, vhost, name, durable, exclusive, autoDelete, owner, others);
+    return new QueueDefinition(
+        ref, vhost, name, durable, exclusive, autoDelete, owner, others, former);
+  }
+
+  public QueueDefinition withFormer(@Nullable Former other) {
+    return new QueueDefinition(
+        ref, vhost, name, durable, exclusive, autoDelete, owner, arguments, other);
+  }
+
+  /** The arguments that it began with. */
+  public Map<String, Object> declaredArguments() {
+    return former == null ? arguments : former.declared();
+  }
+
+  /** The other arguments that a declaration may have; null if it must have the present ones. */
+  public @Nullable Map<String, Object> previousArguments() {
+    return former == null ? null : former.previous();
   }
 
   public QueueDefinition withShard(int shard) {
     QueueRef moved = new QueueRef(ref.id(), shard);
     return new QueueDefinition(
-        moved, vhost, name, durable, exclusive, autoDelete, owner, arguments);
+        moved, vhost, name, durable, exclusive, autoDelete, owner, arguments, former);
   }
 
   /** As declared, for users: {@code classic}, {@code quorum} or {@code stream}. */

@@ -10,6 +10,7 @@ import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.IS_MIGRATED;
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.IS_OPEN_BY_NAME;
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.LEAVES_REMNANT;
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.MAY_BE_BOUND;
+import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.MAY_BE_CHANGED;
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.MAY_BE_FILLED;
 import static io.quorate.raftqueue.api.catalog.QueueRole.Rule.MAY_BE_MOVED;
 
@@ -29,9 +30,9 @@ public enum QueueRole {
   /** A client or an operator has declared it for the messages of applications. */
   ORDINARY(Rights.OWN, allBut()),
   /** It is the queue of an MQTT session. Policies are the way to limit its messages. */
-  MQTT_SESSION(Rights.OWN, allBut(HAS_DEFAULT_TIMEOUT)),
+  MQTT_SESSION(Rights.OWN, allBut(HAS_DEFAULT_TIMEOUT, MAY_BE_CHANGED)),
   /** It is the queue of a shared MQTT subscription. */
-  MQTT_SHARED(Rights.OWN, allBut(HAS_DEFAULT_TIMEOUT)),
+  MQTT_SHARED(Rights.OWN, allBut(HAS_DEFAULT_TIMEOUT, MAY_BE_CHANGED)),
   /** It has the retained MQTT messages of its virtual host. */
   RETAINED(Rights.MQTT_TOPICS, EnumSet.of(IS_COUNTED, MAY_BE_BOUND)),
   /** It has the will of an MQTT client, which it publishes as a dead letter. */
@@ -52,12 +53,14 @@ public enum QueueRole {
           MAY_BE_BOUND,
           MAY_BE_FILLED,
           MAY_BE_MOVED,
+          MAY_BE_CHANGED,
           LEAVES_REMNANT)),
   /** It ends a transit queue, and must last until the messages of that queue have returned. */
-  END_MARKER(Rights.OWN, allBut(EXPIRES_BY_POLICY)),
+  END_MARKER(Rights.OWN, allBut(EXPIRES_BY_POLICY, MAY_BE_CHANGED)),
   /** It is the {@link Remnant} of a deleted queue. */
   REMNANT(
-      Rights.SOURCE, allBut(IS_EXPORTED, IS_MIGRATED, MAY_BE_BOUND, MAY_BE_FILLED, GOES_TO_TRASH));
+      Rights.SOURCE,
+      allBut(IS_EXPORTED, IS_MIGRATED, MAY_BE_BOUND, MAY_BE_FILLED, MAY_BE_CHANGED, GOES_TO_TRASH));
 
   /** What a role may allow. The manual calls the queues that are not listed internal. */
   public enum Rule {
@@ -91,7 +94,8 @@ public enum QueueRole {
     MAY_BE_FILLED,
     /** A repair can take messages out of the queue. */
     MAY_BE_REPAIRED,
-
+    /** A user can change its arguments. In other queues the broker keeps its own state there. */
+    MAY_BE_CHANGED,
     /** The queue can move to another shard. */
     MAY_BE_MOVED,
     /**

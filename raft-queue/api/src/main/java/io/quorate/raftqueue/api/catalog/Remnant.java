@@ -37,7 +37,8 @@ public final class Remnant {
         false,
         false,
         null,
-        Collections.unmodifiableMap(arguments));
+        Collections.unmodifiableMap(arguments),
+        deleted.former());
   }
 
   /** The queue that a remnant was, as far as it is known. Any other queue is returned as it is. */
@@ -49,7 +50,15 @@ public final class Remnant {
     Map<String, Object> arguments = new LinkedHashMap<>(queue.arguments());
     arguments.remove(FORMER_NAME);
     return new QueueDefinition(
-        queue.ref(), queue.vhost(), name, queue.durable(), false, false, null, arguments);
+        queue.ref(),
+        queue.vhost(),
+        name,
+        queue.durable(),
+        false,
+        false,
+        null,
+        arguments,
+        queue.former());
   }
 
   /** Null unless the queue is a remnant. */

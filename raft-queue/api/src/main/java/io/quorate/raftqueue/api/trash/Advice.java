@@ -39,7 +39,7 @@ public record Advice(String reason, String remedy) {
               "a limit%s was set or lowered after publishing"
                   .formatted(
                       newLimits.equals(DropLimits.NONE) ? "" : " (" + newLimits.describe() + ")"),
-              "Take that change of the policy back");
+              "Take that change of the policy or the queue back");
       case NUMBER_REUSED ->
           new Advice(
               "the publisher used an x-sequence that the queue had seen before",

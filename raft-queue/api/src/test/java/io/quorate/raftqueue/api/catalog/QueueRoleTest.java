@@ -26,17 +26,17 @@ class QueueRoleTest {
   /** The signs follow the order of the rules. Programs rely on each of them. */
   @ParameterizedTest
   @CsvSource({
-    "ORDINARY,       +++++ +++ ++++ ++++, OWN",
-    "MQTT_SESSION,   +++++ ++- ++++ ++++, OWN",
-    "MQTT_SHARED,    +++++ ++- ++++ ++++, OWN",
-    "RETAINED,       -+--- --- -+-- ----, MQTT_TOPICS",
-    "WILL,           -+--- --- -+-- ----, MQTT_TOPICS",
-    "PACKET_IDS,     -+--- --- -+-- ----, OWN",
-    "CLAIM,          ----- --- -+-- ----, OWN",
-    "DIRECT_REPLIES, -+--- --- ++-- ----, OWN",
-    "TRANSIT,        ++++- --+ +--+ --++, SOURCE",
-    "END_MARKER,     +++++ +-+ ++++ ++++, OWN",
-    "REMNANT,        +++-- +++ +--+ ++-+, SOURCE"
+    "ORDINARY,       +++++ +++ +++++ ++++, OWN",
+    "MQTT_SESSION,   +++++ ++- ++++- ++++, OWN",
+    "MQTT_SHARED,    +++++ ++- ++++- ++++, OWN",
+    "RETAINED,       -+--- --- -+--- ----, MQTT_TOPICS",
+    "WILL,           -+--- --- -+--- ----, MQTT_TOPICS",
+    "PACKET_IDS,     -+--- --- -+--- ----, OWN",
+    "CLAIM,          ----- --- -+--- ----, OWN",
+    "DIRECT_REPLIES, -+--- --- ++--- ----, OWN",
+    "TRANSIT,        ++++- --+ +--+- --++, SOURCE",
+    "END_MARKER,     +++++ +-+ ++++- ++++, OWN",
+    "REMNANT,        +++-- +++ +--+- ++-+, SOURCE"
   })
   void eachRoleHasItsRules(QueueRole role, String signs, QueueRole.Rights rights) {
     assertThat(

@@ -72,7 +72,7 @@ public final class Retention {
       }
       cut = StreamCut.byLimits(stream, search, turn, now);
       leader.recorded().recordLimits(limits);
-      if (leader.recorded().hasLimits()) { // else its own arguments have held for all its records
+      if (leader.recorded().hasLimits()) { // else its declaration has held for all its records
         leader.recorded().recordLabel();
       }
     }

@@ -71,7 +71,7 @@ public final class RecordedRules {
     QueueState state = queue.state();
     DropLimits recorded = limits != null || state == null ? limits : state.limits().present();
     DropLimits present = DropLimits.of(settings);
-    if (!present.equals(recorded == null ? DropLimits.ofArguments(definition) : recorded)) {
+    if (!present.equals(recorded == null ? DropLimits.ofDeclaration(definition) : recorded)) {
       limits = present;
       queue.context.append(Operation.newBuilder().setSetLimits(operationFor(definition, settings)));
     }
@@ -80,7 +80,7 @@ public final class RecordedRules {
   /** The operation that records the limits of these settings. */
   private SetLimits operationFor(QueueDefinition definition, QueueSettings settings) {
     DropLimits earlier =
-        beforeUpgrade == null ? DropLimits.ofArguments(definition) : DropLimits.of(beforeUpgrade);
+        beforeUpgrade == null ? DropLimits.ofDeclaration(definition) : DropLimits.of(beforeUpgrade);
     return SetLimits.newBuilder()
         .setQueueId(queue.id())
         .setLimits(LimitCodec.encode(DropLimits.of(settings)))
@@ -95,7 +95,7 @@ public final class RecordedRules {
     return definition == null ? state.limits() : state.limitsAfter(operationFor(definition, next));
   }
 
-  /** Whether the queue has had other limits than those of its own arguments. */
+  /** Whether the queue has had other limits than those of its declaration. */
   public boolean hasLimits() {
     QueueState state = queue.state();
     return limits != null || (state != null && state.limits().present() != null);

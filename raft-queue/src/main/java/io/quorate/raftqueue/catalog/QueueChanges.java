@@ -1,0 +1,91 @@
+package io.quorate.raftqueue.catalog;
+
+import io.quorate.raftqueue.api.catalog.CatalogChange.ChangeQueue;
+import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareQueue;
+import io.quorate.raftqueue.api.catalog.ChangeCommand;
+import io.quorate.raftqueue.api.catalog.QueueChangeRules;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.cluster.Release;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.catalog.CommandResult.Refused;
+import io.quorate.raftqueue.catalog.routing.TableValues;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Applies a {@link ChangeQueue}, and suggests one to a refused declaration. */
+final class QueueChanges {
+
+  static final Refused GONE = new Refused(Reason.NOT_FOUND, "the queue has been deleted");
+
+  private QueueChanges() {}
+
+  /**
+   * The change as the log gets it. An argument that only has another form keeps its stored one, so
+   * that apply needs no rule about forms to see that a change is repeated.
+   */
+  static ChangeQueue normalize(ChangeQueue change) {
+    Map<String, Object> to = new LinkedHashMap<>(change.from());
+    for (String name : differing(change.from(), change.to())) {
+      if (change.to().containsKey(name)) {
+        to.put(name, change.to().get(name));
+      } else {
+        to.remove(name);
+      }
+    }
+    return new ChangeQueue(change.id(), change.from(), to, change.isStrict());
+  }
+
+  /** A queue without a type is a classic one, and the forms of a fraction are equal. */
+  static List<String> differing(Map<String, Object> some, Map<String, Object> others) {
+    return new Equivalence("")
+        .arguments(QueueArguments.comparable(some), QueueArguments.comparable(others), name -> true)
+        .differing();
+  }
+
+  static Refused refusal(QueueDefinition queue, String obstacle) {
+    return Refusals.precondition(
+        "cannot change " + Refusals.queue(queue.vhost(), queue.name()) + ": " + obstacle);
+  }
+
+  /** Why apply refuses a valid change; null if it does not. */
+  static @Nullable Refused conflict(QueueDefinition queue, ChangeQueue change) {
+    return TableValues.same(queue.arguments(), change.from())
+            || TableValues.same(queue.arguments(), change.to())
+        ? null
+        : refusal(queue, "it was changed meanwhile; try again");
+  }
+
+  /** A repeated change keeps the previous arguments, which older programs still declare. */
+  static QueueDefinition apply(QueueDefinition queue, ChangeQueue change) {
+    boolean isRepeated = TableValues.same(queue.arguments(), change.to());
+    if (isRepeated && (!change.isStrict() || queue.previousArguments() == null)) {
+      return queue;
+    }
+    return queue
+        .withArguments(isRepeated ? queue.arguments() : change.to())
+        .withFormer(
+            new QueueDefinition.Former(
+                queue.declaredArguments(), change.isStrict() ? null : queue.arguments()));
+  }
+
+  /**
+   * The end of the text that refuses a declaration. Empty unless a change would let it pass.
+   *
+   * @param differing the properties and arguments in which it differs from the queue
+   */
+  static String advice(
+      QueueDefinition queue,
+      Collection<String> differing,
+      DeclareQueue declaration,
+      Verdict verdict,
+      int level) {
+    return level >= Release.LEVEL_5
+            && verdict.refusal() == null
+            && QueueChangeRules.obstacle(queue, differing) == null
+        ? ChangeCommand.advice(queue, differing, declaration.arguments())
+        : "";
+  }
+}
