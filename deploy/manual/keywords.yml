@@ -13,6 +13,9 @@ amqp-1-0:
   "": amqp 1.0 qpid jms
 bridges:
   watch-and-control-bridges: shovel federation link status restart
+changing-queues:
+  "": change update modify edit queue arguments raise x-max-length
+  deploy-a-spring-application-with-a-new-argument: rolling deployment rollback
 compatibility:
   tested-clients: client library supported java spring python pika node javascript amqplib
   exchange-types: consistent hash sharding random topic fanout direct headers exchange

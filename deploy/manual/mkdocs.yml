@@ -54,6 +54,7 @@ nav:
       - docs/delays.md
       - docs/priorities.md
       - docs/policies.md
+      - docs/changing-queues.md
       - docs/message-groups.md
       - docs/tenants.md
       - docs/transformations.md

@@ -6,15 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.rabbitmq.client.GetResponse;
-import io.quorate.admin.cli.Quorate;
-import io.quorate.admin.cli.text.Terminal;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,49 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("queues")
 @Timeout(180)
 class ChangeImpactTest extends ThreeNodeFixture {
-
-  /** Runs a command on a terminal, and returns the questions that it has asked. */
-  private List<String> questionsOf(String command, String answer) {
-    List<String> questions = new ArrayList<>();
-    Terminal terminal =
-        new Terminal() {
-          @Override
-          public boolean isPresent() {
-            return true;
-          }
-
-          @Override
-          public Size size() {
-            return Size.UNKNOWN;
-          }
-
-          @Override
-          public String ask(String question, boolean isSecret) {
-            questions.add(question);
-            return answer;
-          }
-        };
-    StringWriter out = new StringWriter();
-    int code =
-        Quorate.run(
-            (command + " --timeout 60s").split(" "),
-            new PrintWriter(out),
-            new PrintWriter(out),
-            Map.of(Quorate.ENVIRONMENT_VARIABLE, "127.0.0.1:" + nodes.node(3).adminPort()),
-            terminal);
-    assertThat(code == 0).as(out.toString()).isEqualTo(questions.isEmpty() || answer.equals("y"));
-    return questions;
-  }
-
-  private void runPrintedCommands(String output) {
-    List<String> commands = output.lines().filter(line -> line.contains(" quorate ")).toList();
-    assertThat(commands).isNotEmpty();
-    commands.forEach(line -> quorate.succeed(line.split(" quorate ", 2)[1].replace("'", "")));
-  }
-
-  private void awaitReady(String queue, long messages) {
-    awaitAsserted(() -> assertThat(channel.messageCount(queue)).isEqualTo(messages));
-  }
 
   private JsonObject json(String method, String path, String body) throws Exception {
     return JsonParser.parseString(api.succeed(method, path, body)).getAsJsonObject();

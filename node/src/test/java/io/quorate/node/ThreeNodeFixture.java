@@ -9,6 +9,10 @@ import com.google.gson.JsonObject;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.quorate.admin.cli.Quorate;
+import io.quorate.admin.cli.text.Terminal;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -114,6 +118,49 @@ abstract class ThreeNodeFixture {
     publish("", stream, "last");
     quorate.succeed("stream trim " + stream + " --before 17");
     return readStream(stream);
+  }
+
+  /** Runs a command on a terminal, and returns the questions that it has asked. */
+  List<String> questionsOf(String command, String answer) {
+    List<String> questions = new ArrayList<>();
+    Terminal terminal =
+        new Terminal() {
+          @Override
+          public boolean isPresent() {
+            return true;
+          }
+
+          @Override
+          public Size size() {
+            return Size.UNKNOWN;
+          }
+
+          @Override
+          public String ask(String question, boolean isSecret) {
+            questions.add(question);
+            return answer;
+          }
+        };
+    StringWriter out = new StringWriter();
+    int code =
+        Quorate.run(
+            (command + " --timeout 60s").split(" "),
+            new PrintWriter(out),
+            new PrintWriter(out),
+            Map.of(Quorate.ENVIRONMENT_VARIABLE, "127.0.0.1:" + nodes.node(3).adminPort()),
+            terminal);
+    assertThat(code == 0).as(out.toString()).isEqualTo(questions.isEmpty() || answer.equals("y"));
+    return questions;
+  }
+
+  void runPrintedCommands(String output) {
+    List<String> commands = output.lines().filter(line -> line.contains(" quorate ")).toList();
+    assertThat(commands).isNotEmpty();
+    commands.forEach(line -> quorate.succeed(line.split(" quorate ", 2)[1].replace("'", "")));
+  }
+
+  void awaitReady(String queue, long messages) {
+    awaitAsserted(() -> assertThat(channel.messageCount(queue)).isEqualTo(messages));
   }
 
   /** The entries of a queue's name, the latest first. */

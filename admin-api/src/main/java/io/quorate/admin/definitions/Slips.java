@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -167,6 +168,11 @@ public final class Slips {
         checkKeys(c.arguments(), OF_QUEUES);
         checkValues(c.arguments());
       }
+    } else if (change instanceof CatalogChange.ChangeQueue c) {
+      Map<String, Object> given = new TreeMap<>(c.to());
+      given.entrySet().removeAll(c.from().entrySet());
+      checkKeys(given, OF_QUEUES);
+      checkValues(given);
     } else if (change instanceof CatalogChange.DeclareExchange c) {
       if (catalog.exchange(c.exchange().vhost(), c.exchange().name()) == null) {
         checkKeys(c.exchange().arguments(), OF_EXCHANGES);

@@ -13,8 +13,12 @@ import io.quorate.admin.service.Services;
 import io.quorate.admin.service.SuperStreamChanges;
 import io.quorate.admin.service.TenantOperations;
 import io.quorate.admin.service.flows.Flows;
+import io.quorate.admin.service.impact.PolicyImpact;
+import io.quorate.admin.service.impact.QueueChange;
 import io.quorate.admin.service.trash.RemovalPlans;
 import io.quorate.admin.service.trash.Undo;
+import io.quorate.admin.v1.ChangeQueueRequest;
+import io.quorate.admin.v1.ChangeQueueResponse;
 import io.quorate.admin.v1.DeclareQueueRequest;
 import io.quorate.admin.v1.DeclareQueueResponse;
 import io.quorate.admin.v1.DeleteQueueRequest;
@@ -62,7 +66,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
-/** Lists, shows, purges and deletes queues. */
+/** Lists, shows, changes, purges and deletes queues. */
 final class QueueServiceImpl implements Methods.Service {
 
   private final Services services;
@@ -80,6 +84,7 @@ final class QueueServiceImpl implements Methods.Service {
         .add(QueueServiceGrpc.getGetQueueMethod(), this::getQueue)
         .add(QueueServiceGrpc.getListTenantsMethod(), this::listTenants)
         .add(QueueServiceGrpc.getDeclareQueueMethod(), this::declareQueue)
+        .add(QueueServiceGrpc.getChangeQueueMethod(), this::changeQueue)
         .add(QueueServiceGrpc.getPurgeQueueMethod(), this::purgeQueue)
         .addEmpty(QueueServiceGrpc.getPauseQueueMethod(), this::pauseQueue)
         .add(QueueServiceGrpc.getQuarantineQueueMethod(), this::quarantineQueue)
@@ -159,6 +164,19 @@ final class QueueServiceImpl implements Methods.Service {
     return new SuperStreamChanges(services, user, vhost, name)
         .declare(
             request.getPartitions(), request.getBindingKeysList(), arguments, request.getPlan());
+  }
+
+  private CompletableFuture<ChangeQueueResponse> changeQueue(
+      ChangeQueueRequest request, Call call) {
+    String vhost = Replies.vhost(request.getVhost());
+    UserDefinition user = call.asClient(vhost);
+    return new QueueChange(
+            vhost,
+            request.getName(),
+            Structs.toMap(request.getArguments()),
+            request.getRemoveArgumentsList(),
+            request.getStrict())
+        .make(services, user, new PolicyImpact(services, user, call.callMs(), request.getPlan()));
   }
 
   private CompletableFuture<PurgeQueueResponse> purgeQueue(PurgeQueueRequest request, Call call) {
@@ -310,6 +328,10 @@ final class QueueServiceImpl implements Methods.Service {
           Queue.Builder shown = found.toBuilder();
           if (view.hasLeader()) {
             shown.setLeader(view.getLeader());
+          }
+          Map<String, Object> previous = queue.previousArguments();
+          if (previous != null) {
+            shown.setPreviousArguments(Structs.of(previous));
           }
           EffectiveSettings settings = services.policies().settingsFor(call.user());
           for (ExplainedSetting one : settings.of(queue, broker.defaultConsumerTimeoutMs())) {

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A queue with its statistics.
  *
+ * @param previousArguments those before its last change, while declarations may have them
  * @param node of its leader; empty without one
  * @param figures null if its leader does not reply
  * @param replicas null for a queue in the memory of one node
@@ -42,6 +43,7 @@ record QueueView(
     boolean autoDelete,
     boolean exclusive,
     Map<String, Object> arguments,
+    @Nullable Map<String, Object> previousArguments,
     String node,
     String state,
     String problem,
@@ -185,6 +187,7 @@ record QueueView(
           queue.autoDelete(),
           queue.exclusive(),
           queue.arguments(),
+          queue.previousArguments(),
           node,
           figures.state(),
           QueueProblem.describe(problems),

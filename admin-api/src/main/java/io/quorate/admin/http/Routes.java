@@ -62,6 +62,7 @@ final class Routes {
             new BridgeResource(services),
             new QueueResource(services, history, lists),
             new RepairResource(services),
+            new QueueChangeResource(services),
             new TenantResource(services),
             new TrashResource(services),
             new RemovalPlanResource(services),

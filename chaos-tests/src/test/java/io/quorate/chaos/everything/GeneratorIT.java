@@ -89,6 +89,8 @@ class GeneratorIT {
           "put /nodes/_/state|put /groups/_/leader|delete (/stream)?/connections/.*",
           // An import is a list of drawn commands.
           "ImportDefinitions|post /(definitions(/_)?|all-configuration)",
+          // The judge takes a name's arguments for constant. Queues follow it as they do a policy.
+          "ChangeQueue|post /queues/_/_/change",
           // It keeps all messages, and is refused unless a defect has stopped the shard.
           "QuarantineQueue",
           // A migration needs a RabbitMQ, and has its own tests.

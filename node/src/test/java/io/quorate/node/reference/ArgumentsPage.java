@@ -23,7 +23,8 @@ final class ArgumentsPage {
             .block("## Queue arguments")
             .block(
                 "A client gives these arguments when it declares a queue. Other arguments are"
-                    + " stored, and have no effect. A time that is a number is in milliseconds.")
+                    + " stored, and have no effect. A time that is a number is in milliseconds."
+                    + " Those with a policy key can [change](../changing-queues.md) later.")
             .table("Argument", "Value", "Queue types", "Described in");
     for (QueueArgument row : rows) {
       page.row(Page.code(row.label()), row.validValues().text(), types(row), link(row));

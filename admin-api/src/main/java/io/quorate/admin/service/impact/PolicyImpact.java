@@ -11,19 +11,26 @@ import io.quorate.admin.v1.ChangeImpact;
 import io.quorate.admin.v1.FormerPolicy;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.ChangeCommand;
 import io.quorate.raftqueue.api.catalog.ChangedPolicies;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The impact of one request that changes policies, with all that is needed to undo it. */
+/**
+ * The impact of one request that changes policies or the arguments of queues, with all that is
+ * needed to undo it.
+ */
 public final class PolicyImpact implements Definitions.Watcher {
 
   private final Impacts impacts;
@@ -79,7 +86,7 @@ public final class PolicyImpact implements Definitions.Watcher {
   }
 
   /** The check comes first, because only a valid policy can be matched against queues. */
-  private CompletableFuture<ChangeImpact> make(
+  CompletableFuture<ChangeImpact> make(
       CatalogChange change, Function<Boolean, CompletableFuture<?>> request) {
     return request
         .apply(true)
@@ -92,22 +99,38 @@ public final class PolicyImpact implements Definitions.Watcher {
   public CompletableFuture<?> before(List<CatalogChange> changes) {
     Catalog catalog = impacts.services().catalog();
     ChangedPolicies policies = catalog.policiesAfter(changes);
-    List<Impacts.Prospect> prospects =
-        changes.stream()
-            .map(PolicyImpact::vhostOf)
-            .filter(Objects::nonNull)
-            .distinct()
-            .flatMap(vhost -> catalog.queues(vhost).stream())
-            .map(queue -> new Impacts.Prospect(queue, policies.settings(queue)))
-            .toList();
+    Map<Long, Impacts.Prospect> prospects = new LinkedHashMap<>();
+    changes.stream()
+        .map(PolicyImpact::vhostOf)
+        .filter(Objects::nonNull)
+        .distinct()
+        .flatMap(vhost -> catalog.queues(vhost).stream())
+        .forEach(
+            queue ->
+                prospects.put(
+                    queue.ref().id(), new Impacts.Prospect(queue, policies.settings(queue))));
+    List<String> undoCommands = new ArrayList<>();
+    for (CatalogChange change : changes) {
+      if (change instanceof CatalogChange.ChangeQueue c) {
+        QueueDefinition queue = catalog.queue(c.id());
+        if (queue != null) {
+          prospects.put(
+              c.id(), new Impacts.Prospect(queue, policies.settings(queue.withArguments(c.to()))));
+          undoCommands.add(ChangeCommand.of(queue, QueueChange.namesIn(c), c.from()));
+        }
+      }
+    }
     return impacts
-        .of(prospects, policies)
+        .of(List.copyOf(prospects.values()), policies)
         .thenCompose(
             found -> {
               impact =
                   found.getRemovalsCount() == 0
                       ? found
-                      : found.toBuilder().addAllFormerPolicies(formerPolicies(changes)).build();
+                      : found.toBuilder()
+                          .addAllFormerPolicies(formerPolicies(changes))
+                          .addAllQueueUndoCommands(undoCommands)
+                          .build();
               return isPlan
                   ? completedFuture(null)
                   : NewEntries.watch(impacts, impact).thenAccept(watched -> entries = watched);
@@ -120,7 +143,7 @@ public final class PolicyImpact implements Definitions.Watcher {
     return watched == null ? completedFuture(impact) : watched.await();
   }
 
-  /** Null unless the change can give existing queues other settings. */
+  /** Null unless the change can give all queues of a virtual host other settings. */
   private static @Nullable String vhostOf(CatalogChange change) {
     if (change instanceof CatalogChange.PutPolicy put) {
       return put.policy().vhost();

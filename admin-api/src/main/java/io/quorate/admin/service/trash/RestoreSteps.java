@@ -64,9 +64,7 @@ final class RestoreSteps {
   CompletableFuture<?> declareQueues(List<QueueDefinition> saved) {
     return attemptAll(
         saved.stream().filter(one -> services.catalog().queue(vhost, one.name()) == null).toList(),
-        one ->
-            operations(null)
-                .putQueue(new NewQueue(one.name(), true, false, one.autoDelete(), one.arguments())),
+        one -> operations(null).putQueue(NewQueue.restored(one, one.name())),
         queues);
   }
 

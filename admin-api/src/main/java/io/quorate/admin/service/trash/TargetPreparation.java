@@ -95,7 +95,7 @@ final class TargetPreparation {
 
   private CompletableFuture<QueueDefinition> declare() {
     return operations()
-        .putQueue(new NewQueue(name, true, false, old.autoDelete(), old.arguments()))
+        .putQueue(NewQueue.restored(old, name))
         .thenCompose(isNew -> services.findQueue(vhost, name))
         .thenApply(this::requireFit);
   }

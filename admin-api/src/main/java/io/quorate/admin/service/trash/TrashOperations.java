@@ -390,7 +390,7 @@ public record TrashOperations(Services services, UserDefinition user) {
     if (entry.newLimits().isAnyKeptBy(DropLimits.of(services.catalog().settings(target)))) {
       throw refusal(
           entry,
-          "queue '%s' has the limit that has removed these messages (%s); correct its policy first, or restore into a queue without that limit"
+          "queue '%s' has the limit that has removed these messages (%s); correct its policy or its arguments first, or restore into a queue without that limit"
               .formatted(target.name(), entry.newLimits().describe()));
     }
     return prepared;

@@ -9,6 +9,7 @@ import io.quorate.admin.cli.client.ExitCodes;
 import io.quorate.admin.cli.client.Uploads;
 import io.quorate.admin.cli.command.CommandGroup;
 import io.quorate.admin.cli.command.Deletion;
+import io.quorate.admin.cli.command.ImpactLines;
 import io.quorate.admin.cli.command.PrivateFile;
 import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.v1.DefinitionsServiceGrpc;

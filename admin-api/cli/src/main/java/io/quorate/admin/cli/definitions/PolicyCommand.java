@@ -4,6 +4,7 @@ import com.google.protobuf.Message;
 import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.command.CommandGroup;
 import io.quorate.admin.cli.command.Deletion;
+import io.quorate.admin.cli.command.ImpactLines;
 import io.quorate.admin.cli.command.TypedValues;
 import io.quorate.admin.cli.command.VhostOption;
 import io.quorate.admin.cli.text.Table;

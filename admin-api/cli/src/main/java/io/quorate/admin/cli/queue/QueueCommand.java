@@ -272,6 +272,28 @@ public final class QueueCommand extends CommandGroup {
     root.printLine(reply, what + name + outcome + Words.onlyPlanned(plan));
   }
 
+  @Command(
+      name = "change",
+      description = {
+        "Give a queue other arguments while clients use it.",
+        "",
+        "Messages, bindings and consumers stay. Declarations with the previous arguments still"
+            + " succeed, so old and new versions of a program run side by side. An argument can"
+            + " change if a policy can set it too."
+      },
+      footer = {
+        "  quorate queue change orders --argument x-dead-letter-exchange=dead",
+        "  quorate queue change orders --argument x-message-ttl=60000 --plan",
+        "  quorate queue change orders --remove-argument x-max-length",
+        "  quorate queue change orders --strict"
+      })
+  void change(
+      @Parameters(paramLabel = "QUEUE", description = "Name of the queue.") String name,
+      @Mixin VhostOption vhost,
+      @Mixin ChangeOptions change) {
+    change.run(root, vhost.name, name);
+  }
+
   /** What is declared. */
   static final class Kind {
     @Option(names = "--auto-delete", description = "It is deleted with its last consumer.")

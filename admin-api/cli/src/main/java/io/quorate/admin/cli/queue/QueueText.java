@@ -1,7 +1,9 @@
 package io.quorate.admin.cli.queue;
 
+import com.google.protobuf.Struct;
 import io.quorate.admin.Structs;
 import io.quorate.admin.cli.cluster.ShardCommand;
+import io.quorate.admin.cli.command.Arguments;
 import io.quorate.admin.cli.flow.FlowText;
 import io.quorate.admin.cli.text.Durations;
 import io.quorate.admin.cli.text.Table;
@@ -91,6 +93,10 @@ final class QueueText {
         .toList();
   }
 
+  static String arguments(Struct table) {
+    return table.getFieldsCount() == 0 ? "(none)" : Arguments.text(table);
+  }
+
   static void print(GetQueueResponse reply, PrintWriter out) {
     Queue queue = reply.getQueue();
     out.println("Queue:     " + PlainText.printable(queue.getName()));
@@ -106,6 +112,9 @@ final class QueueText {
       out.println("Problem:   " + PlainText.printable(queue.getProblem()));
     }
     queue.getSettingsList().forEach(one -> out.println(PlainText.printable(line(one))));
+    if (queue.hasPreviousArguments()) {
+      out.println("Previous:  " + PlainText.printable(arguments(queue.getPreviousArguments())));
+    }
     if (queue.hasStream()) {
       printStream(queue.getStats(), queue.getStream(), out);
     } else if (queue.hasStats()) {

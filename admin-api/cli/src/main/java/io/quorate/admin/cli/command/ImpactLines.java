@@ -1,12 +1,10 @@
-package io.quorate.admin.cli.definitions;
+package io.quorate.admin.cli.command;
 
 import static io.quorate.raftqueue.system.PlainText.shellOperand;
 import static io.quorate.raftqueue.system.PlainText.shellWord;
 
 import io.quorate.admin.Structs;
 import io.quorate.admin.cli.client.AdminClient;
-import io.quorate.admin.cli.command.Deletion;
-import io.quorate.admin.cli.command.RootCommand;
 import io.quorate.admin.v1.ChangeImpact;
 import io.quorate.admin.v1.FormerPolicy;
 import io.quorate.admin.v1.QueueRemoval;
@@ -18,22 +16,23 @@ import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Shows what a change of policies removes, asks for it, and prints the commands that undo it. */
-final class ImpactLines {
+/** Shows what new policies or arguments remove, asks for it, and prints how to undo it. */
+public final class ImpactLines {
 
   private static final int MAX_SHOWN = 20;
 
   private ImpactLines() {}
 
   /** Ends the command unless the change is harmless or the user agrees. */
-  static void confirm(RootCommand root, Deletion options, ChangeImpact impact) {
+  public static void confirm(RootCommand root, Deletion options, ChangeImpact impact) {
     if (impact.getRemovalsCount() > 0) {
       root.confirm(options, removals(impact), impact.getText());
     }
   }
 
   /** Asks for a change that has an effect of its own, also if it removes no message. */
-  static void confirm(RootCommand root, Deletion options, String effect, ChangeImpact impact) {
+  public static void confirm(
+      RootCommand root, Deletion options, String effect, ChangeImpact impact) {
     root.confirm(
         options,
         removals(impact),
@@ -41,7 +40,7 @@ final class ImpactLines {
   }
 
   /** A change that has taken effect already removes nothing when it is repeated. */
-  static void warnIfRepeated(RootCommand root, Deletion options, AdminClient client) {
+  public static void warnIfRepeated(RootCommand root, Deletion options, AdminClient client) {
     if (client.wasRepeated() && !options.plan) {
       root.printNote(
           "a node has failed during the change, so the report can lack messages that it has removed; see 'quorate trash list'");
@@ -49,7 +48,7 @@ final class ImpactLines {
   }
 
   /** Prints nothing for a harmless change. */
-  static void print(ChangeImpact impact, boolean isPlan, PrintWriter out) {
+  public static void print(ChangeImpact impact, boolean isPlan, PrintWriter out) {
     if (impact.getRemovalsCount() == 0) {
       return;
     }
@@ -75,10 +74,11 @@ final class ImpactLines {
     return lines;
   }
 
-  /** The policies come first, because a queue that still has the limit takes no message back. */
+  /** The limits come first, because a queue that still has the limit takes no message back. */
   private static List<String> undo(ChangeImpact impact) {
     List<String> lines = new ArrayList<>(List.of("to undo this:"));
     impact.getFormerPoliciesList().forEach(policy -> lines.add("  " + command(policy)));
+    impact.getQueueUndoCommandsList().forEach(command -> lines.add("  " + command));
     List<QueueRemoval> kept =
         impact.getRemovalsList().stream().filter(one -> one.getFate().equals("trash")).toList();
     kept.stream()
