@@ -299,7 +299,8 @@ class ModuleDirectionTest {
                       "Validity",
                       "Redeclarations",
                       "SettingRules",
-                      "QueueRules",
+                      // This gives all others the settings that are in force at the level.
+                      "LocalCatalog",
                       // This holds back what exceeds a shared prefetch, as older leaders need it.
                       "Consumers",
                       // This withholds a message only if the trash can take it.

@@ -576,11 +576,15 @@ final class CatalogState {
         }
       }
     }
-    if (changed.level() > membership.level()) {
+    boolean isRaised = changed.level() > membership.level();
+    if (isRaised) {
       vhosts.values().forEach(vhost -> vhost.predeclare(changed.level()));
       vhosts.values().forEach(this::setAlternates);
     }
     membership = changed;
+    if (isRaised) { // after the membership, so that whoever sees this version also sees the level
+      policies = policies.renewed();
+    }
     return deleteQueues(lost);
   }
 

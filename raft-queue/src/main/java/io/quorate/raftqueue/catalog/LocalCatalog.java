@@ -322,7 +322,8 @@ public final class LocalCatalog implements Catalog {
     QueueDefinition present = queue(queue.vhost(), queue.name());
     return state
         .policies()
-        .settings(present != null && present.ref().id() == queue.ref().id() ? present : queue);
+        .settings(present != null && present.ref().id() == queue.ref().id() ? present : queue)
+        .atLevel(state.membership().level());
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.rights.Permissions;
@@ -45,6 +46,22 @@ class PoliciesTest {
           "amq.rabbitmq.reply-to.a", Map.of());
 
   private final LocalCatalog catalog = VerdictTest.at(4);
+
+  @Test
+  void theCapsComeIntoForceWithLevel5AndLeadersNoticeThat() {
+    Map<String, Object> arguments = Map.of("x-tenant-key", "routing-key", "x-max-unacked", 3L);
+    QueueDefinition queue =
+        new QueueDefinition(new QueueRef(1, 0), "/", "q", true, false, false, null, arguments);
+    Object version = catalog.settingsVersion();
+    assertThat(catalog.settings(queue).tenants()).isNull();
+    assertThat(catalog.settings(queue).maxUnacked()).isEqualTo(QueueSettings.UNLIMITED);
+
+    accept(new CatalogChange.PutMembership(catalog.membership().withLevel(5)));
+
+    assertThat(catalog.settingsVersion()).isNotSameAs(version);
+    assertThat(catalog.settings(queue).tenants()).isNotNull();
+    assertThat(catalog.settings(queue).maxUnacked()).isEqualTo(3);
+  }
 
   @ParameterizedTest
   @CsvSource(
@@ -101,7 +118,7 @@ class PoliciesTest {
 
     accept(policy("high", false, "(|)".repeat(100) + "(?!)", "queues", 1));
 
-    assertThat(catalog.settings(catalog.queue("/", "q"))).isEqualTo(QueueSettings.NONE);
+    assertThat(catalog.settings(catalog.queue("/", "q"))).isEqualTo(QueueSettings.NONE.atLevel(4));
   }
 
   @Test

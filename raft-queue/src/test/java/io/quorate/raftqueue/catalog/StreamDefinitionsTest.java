@@ -171,7 +171,8 @@ class StreamDefinitionsTest {
         Map.of("message-ttl", 5L, "ha-mode", "all", "history-stream", "s").entrySet()) {
       accept(policy("all", false, Map.of(key.getKey(), key.getValue(), "max-length-bytes", 9L)));
 
-      assertThat(catalog.settings(catalog.queue("/", "s"))).isEqualTo(QueueSettings.NONE);
+      assertThat(catalog.settings(catalog.queue("/", "s")))
+          .isEqualTo(QueueSettings.NONE.atLevel(catalog.membership().level()));
       assertThat(catalog.settings(catalog.queue("/", "q")).maxBytes()).isEqualTo(9);
     }
   }

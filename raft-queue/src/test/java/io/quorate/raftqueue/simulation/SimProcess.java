@@ -561,7 +561,7 @@ final class SimProcess implements ReplicaServices, QueueDefinitions {
       return TenantChecker.WITHOUT_CAPS;
     }
     return defined.contains(queueId)
-        ? sim.leaderSettings(queueId, knownPolicies)
+        ? sim.leaderSettings(queueId, knownPolicies).atLevel(level())
         : QueueSettings.NONE;
   }
 

@@ -589,7 +589,8 @@ final class Simulation implements AutoCloseable {
         rules.cacheSize(),
         rules.cacheTtl(),
         rules.maxUnacked(),
-        rules.tenants());
+        rules.tenants(),
+        rules.isBelowLevel5());
   }
 
   static QueueSettings rule(

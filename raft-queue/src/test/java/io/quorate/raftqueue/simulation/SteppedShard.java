@@ -78,6 +78,8 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
   private record Proposal(byte[] entry, @Nullable Object context) {}
 
+  private record Version(QueueSettings settings, int level) {}
+
   /** Where the messages go that leave memory. By default none does. */
   interface Disk {
     default PageBudget budget() {
@@ -95,6 +97,7 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   }
 
   private QueueSettings settings = QueueSettings.NONE;
+  private Version version = new Version(settings, 0);
   private boolean silent;
   private List<String> orphans = List.of();
   private Bounds bounds = Bounds.DEFAULT;
@@ -649,7 +652,7 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
 
   @Override
   public QueueSettings settings(long queueId) {
-    return queues.contains(queueId) ? settings : QueueSettings.NONE;
+    return queues.contains(queueId) ? settings.atLevel(level) : QueueSettings.NONE;
   }
 
   /** All queues have a dead-letter exchange. */
@@ -700,9 +703,13 @@ final class SteppedShard implements QueueDefinitions, ReplicaServices {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // as in the catalog, equal settings can be a new version
   public Object settingsVersion() {
     onQuestion.run();
-    return settings;
+    if (version.settings() != settings || version.level() != level) {
+      version = new Version(settings, level);
+    }
+    return version;
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.api.catalog;
 
+import io.quorate.raftqueue.api.cluster.Release;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -39,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  * @param cacheSize keys in the window of deduplication; 0 if it is not set, as {@code cacheTtl}
  * @param maxUnacked the most unacknowledged messages, over all consumers
  * @param tenants null unless the queue's tenants take turns
+ * @param isBelowLevel5 whether a node of release 0.4.0 may have a replica: see {@link #atLevel}
  */
 public record QueueSettings(
     long messageTtl,
@@ -67,7 +69,8 @@ public record QueueSettings(
     long cacheSize,
     long cacheTtl,
     long maxUnacked,
-    @Nullable TenantSettings tenants) {
+    @Nullable TenantSettings tenants,
+    boolean isBelowLevel5) {
 
   public static final long UNLIMITED = Long.MAX_VALUE;
 
@@ -154,7 +157,8 @@ public record QueueSettings(
         KeyHeaders.number(value.apply(QueueArgument.CACHE_SIZE), KeyHeaders.MAX_KEYS),
         KeyHeaders.number(value.apply(QueueArgument.CACHE_TTL), QueueArgument.MAX_MILLIS),
         limit.applyAsLong(QueueArgument.MAX_UNACKED),
-        groups || lastValue ? null : TenantSettings.of(value));
+        groups || lastValue ? null : TenantSettings.of(value),
+        false);
   }
 
   /** The time between two deliveries at a rate; 0 for {@link #UNLIMITED}. */
@@ -192,7 +196,66 @@ public record QueueSettings(
         cacheSize,
         cacheTtl,
         maxUnacked,
-        tenants);
+        tenants,
+        isBelowLevel5);
+  }
+
+  /**
+   * The part of these settings that is in force at a feature level. Release 0.4.0 stores the
+   * arguments for tenants and {@code max-unacked} without a meaning, so below level 5 they would
+   * hold only under some leaders.
+   */
+  public QueueSettings atLevel(int level) {
+    if (level >= Release.LEVEL_5) {
+      return this;
+    }
+    return new QueueSettings(
+        messageTtl,
+        expires,
+        maxLength,
+        maxBytes,
+        overflow,
+        deadLetterExchange,
+        deadLetterRoutingKey,
+        keepsDeadLetters,
+        deliveryLimit,
+        retryCounts,
+        retryPauses,
+        singleActiveConsumer,
+        consumerTimeout,
+        maxConsumerTimeout,
+        maxPriority,
+        defaultPriority,
+        messageGroups,
+        transformation,
+        lastValue,
+        maxAgeMs,
+        historyStream,
+        deliveryIntervalNanos,
+        deduplicationHeader,
+        cacheSize,
+        cacheTtl,
+        UNLIMITED,
+        null,
+        true);
+  }
+
+  /** Whether every replica can record of a single message that it may be delivered. */
+  public boolean canMarkDeliveries() {
+    return !isBelowLevel5;
+  }
+
+  /**
+   * A single active consumer gets the messages of all groups in the order of the queue. So do all
+   * consumers without marks, because a failover would flag all that a turn has passed.
+   */
+  public boolean canGroupsTakeTurns() {
+    return !singleActiveConsumer && canMarkDeliveries();
+  }
+
+  /** A leader of release 0.4.0 would let a message overtake the retry of its group. */
+  public boolean canPauseForRetry() {
+    return !messageGroups || !isBelowLevel5;
   }
 
   /** Whether a message can be beyond this delivery limit, and within that of other settings. */

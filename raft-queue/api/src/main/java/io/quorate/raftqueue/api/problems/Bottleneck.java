@@ -24,13 +24,13 @@ enum Bottleneck {
   /** A sample of a few seconds can miss some deliveries of a queue that uses its whole rate. */
   private static final double MOST_OF_RATE = 0.8;
 
-  static Bottleneck of(QueueStats stats, QueueSettings settings, boolean areCapsInForce) {
+  static Bottleneck of(QueueStats stats, QueueSettings settings) {
     if (stats.ready() == 0) {
       return CONSUMERS;
     }
     QueueDetails details = stats.details();
     boolean isAnyFree = details != null && details.freeCredit() > 0;
-    Bottleneck cap = areCapsInForce ? reachedCap(stats, settings, isAnyFree) : null;
+    Bottleneck cap = reachedCap(stats, settings, isAnyFree);
     if (settings.deliveryIntervalNanos() > 0
         && isRateUsedUp(stats, settings, isAnyFree && cap == null)) {
       return DELIVERY_RATE;

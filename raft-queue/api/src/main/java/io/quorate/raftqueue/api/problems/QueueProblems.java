@@ -64,8 +64,7 @@ public final class QueueProblems {
             catalog.settings(queue),
             () -> intendedSettings(catalog, queue),
             () -> getsDeadLetters(queue),
-            () -> trash.whyNotKept(queue) == null,
-            SettingRules.areCapsInForce(catalog))
+            () -> trash.whyNotKept(queue) == null)
         .problems();
   }
 

@@ -27,15 +27,13 @@ import org.jspecify.annotations.Nullable;
  *     application's design
  * @param getsDeadLetters whether another queue sends its dead letters to this one
  * @param hasTrash whether the trash takes what the broker removes from it unasked
- * @param areCapsInForce whether the feature level has max-unacked and the caps of tenants
  */
 record QueueRules(
     QueueStats stats,
     QueueSettings settings,
     Supplier<QueueSettings> intended,
     BooleanSupplier getsDeadLetters,
-    BooleanSupplier hasTrash,
-    boolean areCapsInForce) {
+    BooleanSupplier hasTrash) {
 
   /** RabbitMQ's default timeout, so the jobs of programs that set no timeout are shorter. */
   private static final long LONG_JOB_MS = TimeUnit.MINUTES.toMillis(30);
@@ -148,7 +146,7 @@ record QueueRules(
 
   /** A backlog gets a cause of its own only if none of the problems so far explains it. */
   private void addBacklog(List<QueueProblem> problems) {
-    Bottleneck bottleneck = Bottleneck.of(stats, settings, areCapsInForce);
+    Bottleneck bottleneck = Bottleneck.of(stats, settings);
     boolean isExplained = !problems.isEmpty();
     boolean isPaced = bottleneck.isIntended();
     boolean isTooLong = !isPaced || bottleneck.secondsToDrain(stats, settings) * 1000 > OLD_MS;

@@ -13,7 +13,6 @@ import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.RetryPauses;
 import io.quorate.raftqueue.api.catalog.SettingSources;
 import io.quorate.raftqueue.api.catalog.TenantSettings;
-import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.settings.Suggestions;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -44,11 +43,15 @@ final class SettingRules {
   private final SettingSources sources;
   private final QueueSettings settings;
 
+  /** The part of {@link #settings} that the feature level allows. */
+  private final QueueSettings inForce;
+
   SettingRules(Catalog catalog, SettingSources sources, QueueSettings settings) {
     this.catalog = catalog;
     this.queue = sources.queue();
     this.sources = sources;
     this.settings = settings;
+    this.inForce = settings.atLevel(catalog.membership().level());
   }
 
   // ---- names
@@ -153,7 +156,9 @@ final class SettingRules {
           unless(settings.deadLetterExchange() != null, "the queue has no dead-letter-exchange");
       case MESSAGE_GROUPS -> whyNoGroups();
       case MAX_UNACKED ->
-          unless(areCapsInForce(catalog), "the cap holds only after 'quorate cluster upgrade'");
+          unless(
+              inForce.maxUnacked() == settings.maxUnacked(),
+              "the cap holds only after 'quorate cluster upgrade'");
       case TENANT_KEY, TENANT_MAX_DELIVERY_RATE, TENANT_MAX_LENGTH -> whyNoTenants();
       case TENANT_MAX_UNACKED -> {
         String reason = whyNoTenants();
@@ -197,7 +202,7 @@ final class SettingRules {
       return "the queue has no delayed-retry-min";
     } else if (settings.retryPauses().equals(RetryPauses.NONE)) {
       return "delayed-retry-type is 'disabled'";
-    } else if (settings.messageGroups() && catalog.membership().level() < Release.LEVEL_5) {
+    } else if (!inForce.canPauseForRetry()) {
       return "message groups wait for retries only after 'quorate cluster upgrade'";
     }
     // If only failures count, the other requeues still lead to retries.
@@ -215,11 +220,6 @@ final class SettingRules {
     };
   }
 
-  /** Whether leaders know tenants and {@code max-unacked}. */
-  static boolean areCapsInForce(Catalog catalog) {
-    return catalog.membership().level() >= Release.LEVEL_5;
-  }
-
   private @Nullable String whyNoTenants() {
     if (settings.messageGroups()) {
       return "the queue has message groups, which take turns in place of tenants";
@@ -229,7 +229,7 @@ final class SettingRules {
       return "the queue has no valid tenant-key";
     }
     return unless(
-        areCapsInForce(catalog), "tenants take turns only after 'quorate cluster upgrade'");
+        inForce.tenants() != null, "tenants take turns only after 'quorate cluster upgrade'");
   }
 
   /** With a single active consumer, groups still keep their order around a retry. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.problems.QueueProblem.Kind;
 import io.quorate.raftqueue.api.stats.Lateness;
 import io.quorate.raftqueue.api.stats.MessageEvent;
@@ -28,7 +29,7 @@ class QueueRulesTest {
   private static final class Queue {
     Map<String, Object> arguments = Map.of();
     Map<String, Object> operator = Map.of();
-    boolean areCapsInForce = true;
+    int level = Release.LEVEL_5;
     boolean getsDeadLetters;
     boolean hasTrash;
     long ready;
@@ -106,11 +107,10 @@ class QueueRulesTest {
               0);
       return new QueueRules(
               stats,
-              QueueSettings.of(arguments, Map.of(), operator),
+              QueueSettings.of(arguments, Map.of(), operator).atLevel(level),
               () -> QueueSettings.of(arguments, Map.of(), Map.of()),
               () -> getsDeadLetters,
-              () -> hasTrash,
-              areCapsInForce)
+              () -> hasTrash)
           .problems();
     }
 
@@ -302,7 +302,7 @@ class QueueRulesTest {
     capped.arguments = Map.of("x-max-unacked", 1, "x-max-delivery-rate", 1_000);
     assertThat(capped.text()).as("the rate is not reached").contains("raise max-unacked");
     assertThat(capped.with(q -> q.idleMs = HOUR).kinds()).containsExactly(Kind.CONSUMER_STUCK);
-    assertThat(growing("x-max-unacked", 1).with(q -> q.areCapsInForce = false).kinds())
+    assertThat(growing("x-max-unacked", 1).with(q -> q.level = Release.LEVEL_4).kinds())
         .as("below level 5")
         .containsExactly(Kind.GROWING);
     assertThat(growing("x-max-unacked", 2).kinds())

@@ -14,7 +14,6 @@ import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +28,6 @@ public final class Delays {
 
   private final QueueContext queue;
   private final IntSupplier maxCancelled;
-  private final BooleanSupplier canPauseGroups;
   private final Runnable followClock;
 
   /** The cancellations that are in the log and not applied, the earliest first. */
@@ -47,14 +45,8 @@ public final class Delays {
   /**
    * @param maxCancelled how many messages one log entry cancels
    * @param followClock calls {@code DelayedMessages.followClock}
-   * @param canPauseGroups whether every node that can lead lets a message group wait for a retry
    */
-  public Delays(
-      QueueContext queue,
-      IntSupplier maxCancelled,
-      Runnable followClock,
-      BooleanSupplier canPauseGroups) {
-    this.canPauseGroups = canPauseGroups;
+  public Delays(QueueContext queue, IntSupplier maxCancelled, Runnable followClock) {
     this.followClock = followClock;
     this.queue = queue;
     this.maxCancelled = maxCancelled;
@@ -91,7 +83,7 @@ public final class Delays {
       return feedback;
     }
     long delayMs = feedback.getRetryAtMs() - queue.clusterTimeMs();
-    return delayMs > 0 && canPause(queue.settings())
+    return delayMs > 0 && queue.settings().canPauseForRetry()
         ? feedback.toBuilder().setDelayMs(delayMs).build()
         : feedback.toBuilder().clearRetryAtMs().build();
   }
@@ -107,7 +99,9 @@ public final class Delays {
     QueueSettings rules = queue.settings();
     RetryPauses pauses = rules.retryPauses();
     boolean hasOwnPause =
-        feedback.getRetryAtMs() == 0 && pauses.follows(feedback.getFailed()) && canPause(rules);
+        feedback.getRetryAtMs() == 0
+            && pauses.follows(feedback.getFailed())
+            && rules.canPauseForRetry();
     if ((!hasOwnPause && feedback.getDelayMs() == 0) || state == null) {
       return List.of();
     }
@@ -122,10 +116,6 @@ public final class Delays {
           attempts > rules.deliveryLimit() ? 0 : fromMs + Math.max(ownMs, feedback.getDelayMs()));
     }
     return times;
-  }
-
-  private boolean canPause(QueueSettings rules) {
-    return !rules.messageGroups() || canPauseGroups.getAsBoolean();
   }
 
   /**

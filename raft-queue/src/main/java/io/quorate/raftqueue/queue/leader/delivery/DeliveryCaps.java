@@ -29,8 +29,9 @@ public final class DeliveryCaps extends LimitedDispatch {
   }
 
   /** The dispatch within the caps of the queue and of its tenants, if there are any. */
-  public Dispatch limit(Dispatch dispatch, long ofQueue, @Nullable TenantSettings ofTenants) {
-    maxUnacked = ofQueue;
+  public Dispatch limit(Dispatch dispatch, QueueSettings settings) {
+    TenantSettings ofTenants = settings.tenants();
+    maxUnacked = settings.maxUnacked();
     tenants = ofTenants != null && ofTenants.capsDeliveries() ? ofTenants : null;
     if (maxUnacked == QueueSettings.UNLIMITED && tenants == null) {
       return dispatch;

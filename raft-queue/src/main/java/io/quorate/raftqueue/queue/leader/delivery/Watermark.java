@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.leader.delivery;
 
+import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.log.v1.DeliveryWatermark;
 import io.quorate.log.v1.Operation;
 import io.quorate.raftqueue.queue.QueueState;
@@ -27,6 +28,7 @@ public final class Watermark {
   private final QueueLeaders leaders;
   private final DeliveryMarks marks;
   private WatermarkStep step;
+  private boolean canMark;
   private boolean isStepForTurns;
   private long requested;
   private long lastAdmitted;
@@ -44,6 +46,10 @@ public final class Watermark {
     this.marks = new DeliveryMarks(state == null ? null : state.messages());
     this.step = newStep(Integer.MAX_VALUE);
     this.redeliveredUpTo = mayBeDeliveredUpTo();
+  }
+
+  public void follow(QueueSettings settings) {
+    canMark = settings.canMarkDeliveries();
   }
 
   private WatermarkStep newStep(int max) {
@@ -140,7 +146,7 @@ public final class Watermark {
    */
   public long markForArrival(QueueMessages messages, long position, long turns) {
     boolean isSoon = turns <= Math.max(4, queue.context.options().watermarkMinStep() / 4);
-    return isSoon && !isNearOldest(messages, position) ? marks.take() : 0;
+    return canMark && isSoon && !isNearOldest(messages, position) ? marks.take() : 0;
   }
 
   private boolean raiseFor(QueueState state, long position) {

@@ -94,6 +94,9 @@ public final class FifoLeader extends ScheduledQueue
   /** As in the state, which each delivery would have to look up. */
   private boolean isPaused;
 
+  /** What the settings ask for, without a pause. */
+  private Dispatch dispatch = ROUND_ROBIN;
+
   public FifoLeader(long id, LeaderContext context, QueueLeaders leaders, Shared shared) {
     super(id, context, leaders);
     this.leaders = leaders;
@@ -183,27 +186,23 @@ public final class FifoLeader extends ScheduledQueue
   }
 
   Dispatch dispatch() {
-    QueueSettings now = settings();
-    Dispatch usual =
-        now.singleActiveConsumer()
-            ? (now.messageGroups() ? SINGLE_BY_GROUP : SINGLE)
-            : (now.messageGroups() ? BY_GROUP : ROUND_ROBIN);
-    followOrder(now);
-    Dispatch limited =
-        rate.limit(caps.limit(usual, rules.maxUnackedIn(now), rules.tenantsIn(now)), now);
-    return isPaused ? new Paused(limited) : limited;
+    readSettingsIfOutdated();
+    return isPaused ? new Paused(dispatch) : dispatch;
   }
 
-  /**
-   * A single active consumer gets the messages of all groups in the order of the queue. So do all
-   * consumers below level 5: without marks, a failover would flag all that a turn has passed.
-   */
-  void followOrder(QueueSettings now) {
-    TenantSettings tenants = rules.tenantsIn(now);
+  @Override
+  protected void onSettingsRead(QueueSettings present) {
+    Dispatch usual =
+        present.singleActiveConsumer()
+            ? (present.messageGroups() ? SINGLE_BY_GROUP : SINGLE)
+            : (present.messageGroups() ? BY_GROUP : ROUND_ROBIN);
+    dispatch = rate.limit(caps.limit(usual, present), present);
+    watermark.follow(present);
+    TenantSettings tenants = present.tenants();
     if (tenants != null) {
       states.orderByTenant(tenants, caps.rates());
-    } else if (now.messageGroups()) {
-      states.orderByGroup(!now.singleActiveConsumer() && rules.isAtLevel5());
+    } else if (present.messageGroups()) {
+      states.orderByGroup(present.canGroupsTakeTurns());
     } else {
       states.orderByPosition();
     }

@@ -72,7 +72,7 @@ public final class QueueRules {
     this.length = new LengthLimit(queue, () -> queue.dispatch().credit(queue));
     this.delays =
         new Delays(
-            queue, () -> queue.context.bounds().burstSteps(), this::followClock, this::isAtLevel5);
+            queue, () -> queue.context.bounds().burstSteps(), this::followClock);
     this.lease =
         new QueueLease(
             queue,
@@ -95,22 +95,6 @@ public final class QueueRules {
             lanes,
             bytes -> queue.context.hasRoomForKeys(queue.id(), bytes));
     this.consumerTimeout = new ConsumerTimeout(queue, queue.subscriptions()::endOverdue);
-  }
-
-  boolean isAtLevel5() {
-    return queue.context.definitions().level() >= Release.LEVEL_5;
-  }
-
-  /** Release 0.4.0 has stored the arguments without a meaning, and lacks the column. */
-  @Nullable TenantSettings tenantsIn(QueueSettings settings) {
-    return settings.tenants() != null && isAtLevel5() ? settings.tenants() : null;
-  }
-
-  /** A leader of release 0.4.0 would ignore the cap, so it would hold only under some leaders. */
-  long maxUnackedIn(QueueSettings settings) {
-    return settings.maxUnacked() != QueueSettings.UNLIMITED && isAtLevel5()
-        ? settings.maxUnacked()
-        : QueueSettings.UNLIMITED;
   }
 
   private void followClock() {
@@ -198,7 +182,7 @@ public final class QueueRules {
         && !passesWaitingLetters(enqueue, settings, bytes)) {
       return overflow(enqueue, settings);
     }
-    TenantSettings tenants = tenantsIn(settings);
+    TenantSettings tenants = settings.tenants();
     long tenant =
         tenants == null
             ? 0
@@ -275,17 +259,13 @@ public final class QueueRules {
 
   /** How many more messages of a tenant may wait. */
   long roomOfTenant(long tenant, QueueSettings settings) {
-    TenantSettings tenants = tenantsIn(settings);
-    if (tenants == null) {
-      return QueueSettings.UNLIMITED;
-    }
-    queue.followOrder(settings);
-    return lanes.roomOf(tenant, tenants);
+    TenantSettings tenants = settings.tenants();
+    return tenants == null ? QueueSettings.UNLIMITED : lanes.roomOf(tenant, tenants);
   }
 
   private long markForArrival(long lane) {
     QueueMessages messages = queue.stored();
-    if (messages == null || queue.consumers().isEmpty() || !isAtLevel5()) {
+    if (messages == null || queue.consumers().isEmpty()) {
       return 0;
     }
     return queue.watermark.markForArrival(

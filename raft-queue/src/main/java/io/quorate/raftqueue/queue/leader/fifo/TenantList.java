@@ -43,9 +43,8 @@ final class TenantList implements Peeks.Reader {
 
   /** False if the request has to wait. */
   static boolean serve(FifoLeader queue, FrontendSession frontend, long requestId, int max) {
-    queue.dispatch(); // it follows the present settings
-    Tenants tenants = queue.states.tenants();
     TenantSettings settings = queue.settings().tenants();
+    Tenants tenants = queue.states.tenants();
     QueueState state = queue.state();
     if (tenants == null || settings == null || state == null) {
       frontend.reply(Reply.newBuilder().setId(requestId).setStats(StatsReply.getDefaultInstance()));

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.queue.leader.messages;
 
+import java.util.function.Function;
 import io.quorate.raftqueue.api.catalog.TenantSettings;
 import io.quorate.raftqueue.queue.leader.consumers.Consumer;
 import io.quorate.raftqueue.queue.leader.consumers.Unacked;
@@ -74,6 +75,9 @@ public final class MessageStates implements MessageView {
   private final UnackedMessages unacked = new UnackedMessages(this::leaveLane);
 
   /** Null in a queue without tenants and groups. */
+  private @Nullable Function<QueueMessages, QueueLanes> newLanes;
+
+  /** Null until {@link #lanes()} makes them from the states of that time. */
   private @Nullable QueueLanes lanes;
 
   /**
@@ -138,10 +142,11 @@ public final class MessageStates implements MessageView {
   /** A consumer has a message from an earlier leader, or from before its link broke. */
   public void handOver(QueueMessages messages, long position, Unacked delivery) {
     require(canHandOver(position), "hand over", position);
+    QueueLanes present = lanes();
     delayed.onHandedOver(messages, position);
     unacked.add(position, delivery);
-    if (lanes != null) {
-      lanes.onTaken(position, delivery.consumer(), true);
+    if (present != null) {
+      present.onTaken(position, delivery.consumer(), true);
     }
     ready.remove(position);
   }
@@ -238,8 +243,9 @@ public final class MessageStates implements MessageView {
   public void onEnqueued(QueueMessages messages, long position) {
     delayed.delay(messages, position, messages.value(Column.READY_AT, position));
     ready.addPriority(messages.value(Column.PRIORITY, position), position);
-    if (lanes != null) {
-      lanes.onEnqueued();
+    QueueLanes present = lanes();
+    if (present != null) {
+      present.onEnqueued();
     }
   }
 
@@ -301,7 +307,7 @@ public final class MessageStates implements MessageView {
   }
 
   public void onPurged(QueueMessages messages) {
-    lanes = null; // the next turn makes them again, from what is left
+    lanes = null; // they are made again from what is left
 
     unacked
         .allPositions()
@@ -385,7 +391,8 @@ public final class MessageStates implements MessageView {
 
   @Override
   public long next(QueueMessages messages) {
-    return lanes == null ? firstReady(messages) : lanes.first();
+    QueueLanes present = lanes();
+    return present == null ? firstReady(messages) : present.first();
   }
 
   /** The first ready message of the lowest priority, also if it waits for its turn; or -1. */
@@ -395,7 +402,8 @@ public final class MessageStates implements MessageView {
 
   /** As {@link io.quorate.raftqueue.queue.storage.ReadOrder#upcoming}, for deliveries. */
   public LongSupplier upcoming(QueueMessages messages) {
-    return lanes == null ? ready.upcoming(messages, heldBack(messages)) : lanes.upcoming();
+    QueueLanes present = lanes();
+    return present == null ? ready.upcoming(messages, heldBack(messages)) : present.upcoming();
   }
 
   public boolean hasPriorities() {
@@ -410,6 +418,7 @@ public final class MessageStates implements MessageView {
   // ---- tenants and groups
 
   public void orderByPosition() {
+    newLanes = null;
     lanes = null;
   }
 
@@ -417,32 +426,34 @@ public final class MessageStates implements MessageView {
    * @param takesTurns if false, the oldest message is next unless it has to wait for its group
    */
   public void orderByGroup(boolean takesTurns) {
-    QueueMessages messages =
-        lanes instanceof MessageGroups && lanes.takesTurns() == takesTurns ? null : source.stored();
-    if (messages != null) {
-      begin(new MessageGroups(messages, this::isReady, takesTurns, source::mayBeUnacked));
-      for (long chunk : messages.chunksWith(Column.RETRY_FROM)) {
-        messages.forEachValue(
-            chunk,
-            Column.RETRY_FROM,
-            (at, fromMs) -> onDelayChanged(at, of(messages, at) == State.DELAYED));
-      }
+    newLanes = messages -> new MessageGroups(messages, this::isReady, takesTurns, source::mayBeUnacked);
+    if (!(lanes instanceof MessageGroups && lanes.takesTurns() == takesTurns)) {
+      lanes = null;
     }
   }
 
   public void orderByTenant(TenantSettings caps, TenantRates rates) {
+    newLanes = messages -> new Tenants(messages, this::isReady, caps, rates);
     if (lanes instanceof Tenants known) {
       known.follow(caps);
-      return;
-    }
-    QueueMessages messages = source.stored();
-    if (messages != null) {
-      begin(new Tenants(messages, this::isReady, caps, rates));
+    } else {
+      lanes = null;
     }
   }
 
+  /** Null unless the queue has tenants or groups, and has had a message. */
+  private @Nullable QueueLanes lanes() {
+    if (lanes == null && newLanes != null) {
+      QueueMessages messages = source.stored();
+      if (messages != null) {
+        begin(newLanes.apply(messages), messages);
+      }
+    }
+    return lanes;
+  }
+
   /** The lanes find the ready messages by themselves, in slices. */
-  private void begin(QueueLanes fresh) {
+  private void begin(QueueLanes fresh, QueueMessages messages) {
     lanes = fresh;
     unacked
         .allPositions()
@@ -456,6 +467,14 @@ public final class MessageStates implements MessageView {
                 fresh.onTaken(position, delivery.consumer(), delivery.autoAcked() == null);
               }
             });
+    if (fresh instanceof MessageGroups) {
+      for (long chunk : messages.chunksWith(Column.RETRY_FROM)) {
+        messages.forEachValue(
+            chunk,
+            Column.RETRY_FROM,
+            (at, fromMs) -> onDelayChanged(at, of(messages, at) == State.DELAYED));
+      }
+    }
   }
 
   /** Whether deliveries can be far from the oldest message, because lanes take turns. */
@@ -477,7 +496,7 @@ public final class MessageStates implements MessageView {
 
   /** Null unless the queue has tenants, and has had a message. */
   public @Nullable Tenants tenants() {
-    return lanes instanceof Tenants known ? known : null;
+    return lanes() instanceof Tenants known ? known : null;
   }
 
   private void leaveLane(long position) {
@@ -513,7 +532,7 @@ public final class MessageStates implements MessageView {
 
   @Override
   public int unackedOfTenant(long tenant) {
-    return lanes instanceof Tenants known ? known.unackedOf(tenant) : 0;
+    return lanes() instanceof Tenants known ? known.unackedOf(tenant) : 0;
   }
 
   // ---- the other states

@@ -160,11 +160,21 @@ public abstract class ScheduledQueue implements QueueListener {
   }
 
   public final QueueSettings settings() {
+    readSettingsIfOutdated();
+    return settings;
+  }
+
+  protected final void readSettingsIfOutdated() {
     if (context.definitions().settingsVersion() != settingsVersion) {
       readSettings();
     }
-    return settings;
   }
+
+  /**
+   * The settings are read for the first time, or may have changed. Any reading of them can lead
+   * here, also while an operation is applied, so this must not look at the queue's messages.
+   */
+  protected void onSettingsRead(QueueSettings present) {}
 
   /** Looks whether this node has the catalog's lease, and then reads the settings. */
   public final Turn beginTurn() {
@@ -195,6 +205,7 @@ public abstract class ScheduledQueue implements QueueListener {
       settingsVersion = version;
       settingsSource = source;
       role = source.role();
+      onSettingsRead(read);
     }
   }
 
