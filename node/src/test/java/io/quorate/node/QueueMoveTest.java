@@ -2,6 +2,7 @@ package io.quorate.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
@@ -128,6 +129,35 @@ class QueueMoveTest {
       assertThat(channel.basicGet("kept", true).getBody()).isEqualTo(large);
       channel.close();
       assertThat(connection.createChannel().basicGet("kept", true)).isNull();
+    }
+  }
+
+  @Test
+  void aMoveFlagsTheDeliveredMessageAndNoneOfTheDelayedOnesBeforeIt() throws Exception {
+    try (Connection connection = nodes.connect(1)) {
+      Channel channel = connection.createChannel();
+      channel.queueDeclare("later", true, false, false, null);
+      channel.confirmSelect();
+      AMQP.BasicProperties delayed =
+          new AMQP.BasicProperties.Builder().headers(Map.of("x-delay", 3_600_000)).build();
+      for (int i = 0; i < 50; i++) {
+        channel.basicPublish("", "later", delayed, bytes(i));
+      }
+      channel.basicPublish("", "later", null, bytes(50));
+      channel.waitForConfirmsOrDie(60_000);
+      assertThat(channel.basicGet("later", false).getBody()).isEqualTo(bytes(50));
+
+      moveOn("later");
+
+      String page =
+          new ApiCalls(nodes.api(2), "guest:guest")
+              .succeed("GET", "quorate/v1/queues/%2F/later/messages", "");
+      assertThat(JsonParser.parseString(page).getAsJsonObject().getAsJsonArray("messages"))
+          .hasSize(51)
+          .map(JsonElement::getAsJsonObject)
+          .filteredOn(one -> one.get("redelivered").getAsBoolean())
+          .map(one -> one.get("position").getAsInt())
+          .containsExactly(51);
     }
   }
 

@@ -5,110 +5,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Operation;
 import io.quorate.message.v1.Delivery;
-import io.quorate.raftqueue.api.catalog.QueueRef;
-import io.quorate.raftqueue.api.message.ConsumerHandle;
-import io.quorate.raftqueue.api.message.ConsumerOptions;
-import io.quorate.raftqueue.api.message.DeliveryListener;
-import io.quorate.raftqueue.api.message.Outcome;
+import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.stats.QueueTenants;
-import io.quorate.raftqueue.client.ShardClient;
 import io.quorate.raftqueue.shard.KeyBudget;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A leader with more messages of one tenant or group than one search passes. */
-class TenantFloodTest {
-  private static final QueueRef QUEUE = new QueueRef(1, SimRaft.SHARD);
+class TenantFloodTest extends FloodFixture {
   private static final Map<String, Object> TENANTS = Map.of("x-tenant-key", "routing-key");
   private static final int FLOOD = 25_000;
 
-  private final SteppedShard shard = new SteppedShard(Set.of(1), false, event -> {});
-  private int refused;
-
-  private final class Worker implements DeliveryListener {
-    final List<Delivery> received = new ArrayList<>();
-    final ConsumerHandle handle;
-
-    Worker(boolean isAutoAck) {
-      CompletableFuture<ConsumerHandle> started =
-          client()
-              .consume(
-                  QUEUE,
-                  new ConsumerOptions(isAutoAck, false, 0, 0, Long.MAX_VALUE, false, 0),
-                  this);
-      settle();
-      assertThat(started).isCompleted();
-      handle = started.join();
-    }
-
-    List<Long> take(int count) {
-      int before = received.size();
-      handle.grant(count, 0);
-      settle();
-      return received.stream().skip(before).map(Delivery::getPosition).toList();
-    }
-
-    @Override
-    public void onDeliveries(List<Delivery> deliveries) {
-      received.addAll(deliveries);
-    }
-
-    @Override
-    public void onQueueDeleted() {
-      throw new AssertionError("the queue is deleted");
-    }
-  }
-
-  private ShardClient client() {
-    return shard.frontend(1).client;
-  }
-
-  private void start(Map<String, Object> arguments) {
-    shard.declareWith(arguments);
-    attach();
-  }
-
-  private void attach() {
-    settle();
-    shard.frontend(1).connect();
-    settle();
-    shard.endTimeout(SteppedShard.RECONNECT_GRACE);
-    settle();
-  }
-
-  private void settle() {
-    shard.settle();
-    while (shard.timeouts().contains(1L)) { // a search goes on
-      shard.endTimeout(1);
-      shard.settle();
-    }
-  }
-
   private void publish(int tenant, int count) {
-    for (int i = 1; i <= count; i++) {
-      Enqueue.Builder enqueue = Enqueue.newBuilder().addQueueIds(1).setGroup(tenant);
-      enqueue.getMessageBuilder().setRoutingKey("tenant " + tenant);
-      client().publish(enqueue, 1, outcome -> refused += outcome == Outcome.REJECTED ? 1 : 0);
-      if (i % 200 == 0 || i == count) {
-        settle();
-      }
-    }
-  }
-
-  /** The consumers are lost with their node. */
-  private void failOver() {
-    shard.loseLeadership();
-    shard.restart(1);
-    shard.becomeLeader(shard.term() + 1);
-    attach();
-    shard.endTimeout(SteppedShard.SLOW_HANDOVER_TIMEOUT);
-    settle();
+    Message message = Message.newBuilder().setRoutingKey("tenant " + tenant).build();
+    publish(count, () -> Enqueue.newBuilder().setGroup(tenant).setMessage(message));
   }
 
   @ParameterizedTest

@@ -1,17 +1,17 @@
 package io.quorate.raftqueue.queue.leader.delivery;
 
-import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.log.v1.DeliveryWatermark;
 import io.quorate.log.v1.Operation;
+import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.context.LeaderContext;
 import io.quorate.raftqueue.queue.leader.lifecycle.QueueLeaders;
+import io.quorate.raftqueue.queue.leader.messages.Overtaken;
 import io.quorate.raftqueue.queue.leader.turns.ScheduledQueue;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.queue.storage.ReadOrder;
 import java.util.HashSet;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Which messages of a queue may have been delivered before.
@@ -21,15 +21,15 @@ import org.jspecify.annotations.Nullable;
  * redelivered.
  */
 public final class Watermark {
-  /** The longest step of a queue whose lanes take turns, unless the shortest one is longer. */
-  private static final int MAX_STEP_IN_TURNS = 4_096;
+  /** The longest step of a queue that delivers out of order, unless the shortest one is longer. */
+  private static final int MAX_STEP_OUT_OF_ORDER = 4_096;
 
   private final ScheduledQueue queue;
   private final QueueLeaders leaders;
   private final DeliveryMarks marks;
   private WatermarkStep step;
   private boolean canMark;
-  private boolean isStepForTurns;
+  private boolean isStepOutOfOrder;
   private long requested;
   private long lastAdmitted;
 
@@ -103,16 +103,29 @@ public final class Watermark {
   /**
    * Proposes what this delivery and the next ones need; false if this one has to wait.
    *
-   * @param turns the order of a queue whose lanes take turns; null for any other
+   * @param order tells the next deliveries
    */
-  public boolean admits(QueueState state, long position, @Nullable ReadOrder turns) {
-    if (isStepForTurns != (turns != null)) {
-      isStepForTurns = turns != null;
-      step = newStep(isStepForTurns ? MAX_STEP_IN_TURNS : Integer.MAX_VALUE);
+  public boolean admits(QueueState state, long position, Overtaken overtaken, ReadOrder order) {
+    boolean isOutOfOrder = canMark && overtaken != Overtaken.NONE;
+    if (isStepOutOfOrder != isOutOfOrder) {
+      isStepOutOfOrder = isOutOfOrder;
+      step = newStep(isOutOfOrder ? MAX_STEP_OUT_OF_ORDER : Integer.MAX_VALUE);
     }
-    return turns == null || isNearOldest(state.messages(), position)
-        ? raiseFor(state, position)
-        : markFor(state, position, turns);
+    return needsMark(state.messages(), position, overtaken)
+        ? markFor(state, position, order)
+        : raiseFor(state, position);
+  }
+
+  /**
+   * Whether the watermark must not rise for the delivery of a message. It never rises while delayed
+   * messages wait, because they can stay below it for days.
+   */
+  public boolean needsMark(QueueMessages messages, long position, Overtaken overtaken) {
+    return switch (overtaken) {
+      case NONE -> false;
+      case READY -> canMark && !isNearOldest(messages, position);
+      case DELAYED -> canMark;
+    };
   }
 
   /** Whether a watermark at this position would pass only a few messages that have to wait. */
@@ -121,14 +134,14 @@ public final class Watermark {
     return oldest < 0 || position - oldest < queue.context.options().watermarkMinStep();
   }
 
-  private boolean markFor(QueueState state, long position, ReadOrder turns) {
+  private boolean markFor(QueueState state, long position, ReadOrder order) {
     QueueMessages messages = state.messages();
     boolean isCovered = covers(state, position);
     if ((!isCovered || marks.countDelivery()) && !marks.isRequesting(messages)) {
-      int count = Math.min(MAX_STEP_IN_TURNS, step.next(queue.context.nanoTime(), !isCovered));
+      int count = Math.min(MAX_STEP_OUT_OF_ORDER, step.next(queue.context.nanoTime(), !isCovered));
       long watermark = Math.max(requested, state.deliveryWatermark());
       DeliveryWatermark.Builder next =
-          marks.request(messages, position, turns.upcoming(messages), count, watermark);
+          marks.request(messages, position, order.upcoming(messages), count, watermark);
       if (next != null) {
         queue.context.append(
             Operation.newBuilder().setDeliveryWatermark(next.setQueueId(queue.id())));
@@ -138,15 +151,13 @@ public final class Watermark {
   }
 
   /**
-   * The mark for a new message, or 0. One whose turn comes soon enters the queue with its mark, or
-   * all deliveries would wait for one more entry whenever such a message is next.
+   * The mark for a new message that {@link #needsMark}, or 0. One whose turn comes soon enters the
+   * queue with its mark, or all deliveries would wait for one more entry whenever it is next.
    *
-   * @param position about the one that it is going to get
    * @param turns after about so many deliveries it is next
    */
-  public long markForArrival(QueueMessages messages, long position, long turns) {
-    boolean isSoon = turns <= Math.max(4, queue.context.options().watermarkMinStep() / 4);
-    return canMark && isSoon && !isNearOldest(messages, position) ? marks.take() : 0;
+  public long markForArrival(long turns) {
+    return turns <= Math.max(4, queue.context.options().watermarkMinStep() / 4) ? marks.take() : 0;
   }
 
   private boolean raiseFor(QueueState state, long position) {

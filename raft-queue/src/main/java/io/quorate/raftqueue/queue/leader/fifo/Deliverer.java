@@ -67,10 +67,10 @@ public final class Deliverer implements ReadOrder {
   /** Whether the last search for the next message goes on in a later burst. */
   private boolean isSearching;
 
-  /** While {@link #defersDelays}, the queue's next position when the load began; otherwise 0. */
-  private long loadedBelow;
+  /** While {@link #defersDelays}, the queue's next position when that began; otherwise 0. */
+  private long deferredFrom;
 
-  private long loadBeganNanos;
+  private long deferredAtNanos;
 
   /** Room for the next message, at most one claim for each node. */
   private final List<DeliveryRoom.Claim> claims = new ArrayList<>(0);
@@ -182,11 +182,12 @@ public final class Deliverer implements ReadOrder {
   }
 
   /**
-   * Whether delays that have passed since a load began still hold their messages back. Each could
-   * put an unread message before those that were read, and only a few would leave for each read.
+   * Whether delays that have passed since a load or a request for marks began still hold their
+   * messages back. Each could put a message before those that were read or marked, and only a few
+   * would leave for each read or entry.
    */
   boolean defersDelays() {
-    return loadedBelow > 0;
+    return deferredFrom > 0;
   }
 
   /**
@@ -194,11 +195,11 @@ public final class Deliverer implements ReadOrder {
    * is still being read, or waits for the watermark. Returns its steps.
    */
   int deliverLoaded(QueueState state, int maxSteps, Turn turn) {
-    // A message that was published during the load must not overtake one that was due before.
-    boolean isAwaited = deliverWhilePossible(state, maxSteps, loadedBelow, turn);
+    // A message that was published meanwhile must not overtake one that was due before.
+    boolean isAwaited = deliverWhilePossible(state, maxSteps, deferredFrom, turn);
     boolean goesOn = isAwaited && (loading || waitsForWatermark());
-    if (!goesOn || queue.context.nanoTime() - loadBeganNanos > MAX_DEFERRAL_NANOS) {
-      loadedBelow = 0;
+    if (!goesOn || queue.context.nanoTime() - deferredAtNanos > MAX_DEFERRAL_NANOS) {
+      deferredFrom = 0;
     }
     return steps;
   }
@@ -261,11 +262,15 @@ public final class Deliverer implements ReadOrder {
 
   private void load(QueueState state, long position) {
     loading = true;
-    if (queue.states.nextReleaseMs() != Long.MAX_VALUE) {
-      loadedBelow = state.nextPosition();
-      loadBeganNanos = queue.context.nanoTime();
-    }
+    deferDelays(state);
     queue.load(state.messages(), position, this, () -> loading = false);
+  }
+
+  private void deferDelays(QueueState state) {
+    if (queue.states.nextReleaseMs() != Long.MAX_VALUE) {
+      deferredFrom = state.nextPosition();
+      deferredAtNanos = queue.context.nanoTime();
+    }
   }
 
   @Override
@@ -354,7 +359,11 @@ public final class Deliverer implements ReadOrder {
     if (isAutoAck) {
       return turn.requireLease() || queue.leaders.catalog.isOverdue();
     }
-    return queue.watermark.admits(state, position, queue.states.takesTurns() ? this : null);
+    boolean isAdmitted = queue.watermark.admits(state, position, queue.states.overtaken(), this);
+    if (!isAdmitted && !defersDelays()) {
+      deferDelays(state);
+    }
+    return isAdmitted;
   }
 
   /** The ack of a message was applied. */

@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.queue.leader.fifo;
 
+import io.quorate.raftqueue.queue.leader.messages.MessageStates;
+import io.quorate.raftqueue.queue.leader.messages.Overtaken;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.KeyRule;
 import io.quorate.log.v1.Placement;
@@ -193,17 +195,14 @@ public final class QueueRules {
     if (!isKnown && !keyLimit.admits(enqueue, tenant, rule, settings)) {
       return Placement.newBuilder().setRefused(true).build();
     }
-    long mark = 0;
-    if (tenants != null || settings.messageGroups()) {
-      long lane = tenants == null ? enqueue.getGroup() : tenant;
-      mark = enqueue.getDelayMs() == 0 ? markForArrival(lane) : 0;
-      lanes.onProposed(lane);
-    }
+    int priority = ReadyMessages.priority(settings, enqueue);
+    long lane = settings.messageGroups() ? enqueue.getGroup() : tenant;
+    long mark = enqueue.getDelayMs() == 0 ? markForArrival(lane, priority) : 0;
+    lanes.onProposed(lane);
     length.onProposed(bytes, enqueue.getDelayMs() > 0);
     QueueSettings present = turn.hasLease() ? settings : QueueSettings.NONE;
     long ownTtl = Math.min(Expiry.ownTtl(enqueue), LastValues.ttl(present, enqueue));
     long ttl = Math.min(ownTtl, present.messageTtl());
-    int priority = ReadyMessages.priority(settings, enqueue);
     long key =
         settings.lastValue()
             ? LastValues.key(enqueue)
@@ -263,15 +262,20 @@ public final class QueueRules {
     return tenants == null ? QueueSettings.UNLIMITED : lanes.roomOf(tenant, tenants);
   }
 
-  private long markForArrival(long lane) {
-    QueueMessages messages = queue.stored();
-    if (messages == null || queue.consumers().isEmpty()) {
+  private long markForArrival(long lane, int priority) {
+    MessageStates states = queue.states;
+    Overtaken overtaken = states.overtaken();
+    QueueMessages messages =
+        overtaken == Overtaken.NONE || queue.consumers().isEmpty() ? null : queue.stored();
+    long proposed = length.proposed();
+    if (messages == null
+        || !queue.watermark.needsMark(messages, messages.nextPosition() + proposed, overtaken)) {
       return 0;
     }
     return queue.watermark.markForArrival(
-        messages,
-        messages.nextPosition() + length.proposed(),
-        queue.states.turnsUntil(lane, lanes.proposedOf(lane), lanes.proposedLanes()));
+        Math.min(
+            states.turnsOfPriorityUntil(messages, priority, proposed),
+            states.turnsOfLanesUntil(lane, lanes.proposedOf(lane), lanes.proposedLanes())));
   }
 
   /**

@@ -44,6 +44,9 @@ final class DelayedMessages {
    */
   private long allReleasedUpToMs;
 
+  /** No delay of a message that was never requeued ends later. */
+  private long firstDelaysEndMs;
+
   DelayedMessages(Listener listener) {
     this.listener = listener;
   }
@@ -67,10 +70,18 @@ final class DelayedMessages {
     return delayedBytes;
   }
 
+  /** Whether one of them may be new. The others were delivered, and wait for their retries. */
+  boolean anyMayBeNew() {
+    return delayedCount > 0 && firstDelaysEndMs > allReleasedUpToMs;
+  }
+
   /** Holds a message back until a time, in milliseconds since 1970; false if that has passed. */
   boolean delay(QueueMessages messages, long position, long readyAtMs) {
     if (readyAtMs <= releasedUpToMs(messages, position)) {
       return false;
+    }
+    if (readyAtMs > firstDelaysEndMs && messages.deliveryCount(position) == 0) {
+      firstDelaysEndMs = readyAtMs;
     }
     delivered.remove(position);
     delayedCount++;
@@ -116,6 +127,7 @@ final class DelayedMessages {
   void recount(QueueMessages messages) {
     delayedCount = 0;
     delayedBytes = 0;
+    firstDelaysEndMs = 0;
     delivered.removeIf(position -> !messages.has(position));
     for (long chunk : messages.chunksWith(Column.READY_AT)) {
       messages.forEachValue(

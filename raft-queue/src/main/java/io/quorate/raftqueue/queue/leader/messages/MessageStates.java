@@ -1,6 +1,5 @@
 package io.quorate.raftqueue.queue.leader.messages;
 
-import java.util.function.Function;
 import io.quorate.raftqueue.api.catalog.TenantSettings;
 import io.quorate.raftqueue.queue.leader.consumers.Consumer;
 import io.quorate.raftqueue.queue.leader.consumers.Unacked;
@@ -8,6 +7,7 @@ import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
@@ -415,6 +415,25 @@ public final class MessageStates implements MessageView {
     return ready.firstAbove(messages, heldBack(messages), priority);
   }
 
+  public Overtaken overtaken() {
+    if (delayed.anyMayBeNew()) {
+      return Overtaken.DELAYED;
+    }
+    return newLanes != null || ready.hasPriorities() ? Overtaken.READY : Overtaken.NONE;
+  }
+
+  /**
+   * Guesses after how many deliveries a new message is next, by the age of the first ready one of
+   * its priority.
+   *
+   * @param proposed the messages in the log, which are taken to have the lowest priority
+   */
+  public long turnsOfPriorityUntil(QueueMessages messages, long priority, long proposed) {
+    long first = oldestReadyAbove(messages, priority - 1);
+    long stored = first < 0 ? 0 : messages.nextPosition() - first;
+    return ready.isAboveLowest(priority) ? stored : stored + proposed;
+  }
+
   // ---- tenants and groups
 
   public void orderByPosition() {
@@ -426,7 +445,8 @@ public final class MessageStates implements MessageView {
    * @param takesTurns if false, the oldest message is next unless it has to wait for its group
    */
   public void orderByGroup(boolean takesTurns) {
-    newLanes = messages -> new MessageGroups(messages, this::isReady, takesTurns, source::mayBeUnacked);
+    newLanes =
+        messages -> new MessageGroups(messages, this::isReady, takesTurns, source::mayBeUnacked);
     if (!(lanes instanceof MessageGroups && lanes.takesTurns() == takesTurns)) {
       lanes = null;
     }
@@ -477,20 +497,16 @@ public final class MessageStates implements MessageView {
     }
   }
 
-  /** Whether deliveries can be far from the oldest message, because lanes take turns. */
-  public boolean takesTurns() {
-    return lanes != null && lanes.takesTurns();
-  }
-
   /** As {@link QueueLanes#isIndexing}. */
   public boolean isIndexing() {
     return lanes != null && lanes.isIndexing();
   }
 
   /** As {@link QueueLanes#turnsUntil}; {@code Long.MAX_VALUE} unless lanes take turns. */
-  public long turnsUntil(long lane, long proposedOfLane, int proposedLanes) {
-    return lanes != null && lanes.takesTurns()
-        ? lanes.turnsUntil(lane, proposedOfLane, proposedLanes)
+  public long turnsOfLanesUntil(long lane, long proposedOfLane, int proposedLanes) {
+    QueueLanes present = lanes();
+    return present != null && present.takesTurns()
+        ? present.turnsUntil(lane, proposedOfLane, proposedLanes)
         : Long.MAX_VALUE;
   }
 

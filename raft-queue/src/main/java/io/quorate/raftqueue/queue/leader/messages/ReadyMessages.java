@@ -75,6 +75,11 @@ public final class ReadyMessages {
     return levels.size() > 1;
   }
 
+  /** Whether a message of this priority can come before older ones. */
+  boolean isAboveLowest(long value) {
+    return value > levels.lastKey();
+  }
+
   /** A queue may have messages of this priority from a position on. */
   void addPriority(long value, long position) {
     if (value != DEFAULT && !levels.containsKey(value)) {
