@@ -107,6 +107,22 @@ class FullTenantTest extends ThreeNodeFixture {
   }
 
   @Test
+  void aShovelLetsTheOthersPassAndKeepsTheOrderOfTheFullTenant() throws Exception {
+    declareCapped("shoveled", Map.of());
+    declare("heap", Map.of(), List.of());
+    put("heap", "a1 a2 a3 b1 a4 c1 a5");
+    quorate.succeed(
+        "bridge set heap src-uri=amqp:// src-queue=heap dest-uri=amqp:// dest-queue=shoveled");
+
+    awaitCount("shoveled", 4);
+    assertThat(take("shoveled", 7))
+        .containsSubsequence("a1", "a2", "a3", "a4", "a5")
+        .contains("b1", "c1");
+    quorate.succeed("bridge delete heap");
+    assertThat(channel.messageCount("heap") + channel.messageCount("shoveled")).isZero();
+  }
+
+  @Test
   void aRestoreExceedsTheCapAndHoldsUpNobody() throws Exception {
     declareCapped("restored", Map.of());
     put("restored", "a1 a2 b1");

@@ -12,6 +12,7 @@ import io.quorate.bridge.net.BridgeUri;
 import io.quorate.frontend.core.routing.Intake;
 import io.quorate.frontend.core.routing.Intake.Admitted;
 import io.quorate.frontend.core.routing.Purpose;
+import io.quorate.frontend.message.BasicFormat;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CurrentCatalog;
@@ -19,11 +20,14 @@ import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.TenantSettings;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.api.message.Outcome;
+import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.api.stats.QueueDetails;
 import io.quorate.raftqueue.api.stats.QueueStats;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
@@ -232,17 +236,27 @@ public final class LocalDestination implements Destination {
     }
   }
 
-  /** A message that is larger than a queue's limit of bytes must not hold back those that fit. */
+  /**
+   * A message that is larger than a queue's limit of bytes, or whose tenant is full, must not hold
+   * back those that fit.
+   */
   private Way way(Admitted routed) {
     List<QueueRef> queues = routed.queues();
     long bytes = MessageSize.body(routed.message());
-    boolean isOversized =
-        needsCommits
-            && queues.stream()
-                .anyMatch(one -> bytes > settings(broker.catalog().queue(one.id())).maxBytes());
+    boolean isOversized = false;
+    List<Long> tenants = new ArrayList<>(0);
+    for (int i = 0; needsCommits && i < queues.size(); i++) {
+      QueueSettings limits = settings(broker.catalog().queue(queues.get(i).id()));
+      isOversized |= bytes > limits.maxBytes();
+      TenantSettings caps = limits.tenants();
+      if (caps != null && limits.limitsTenantLength()) {
+        tenants.add(PublishOptions.tenant(caps.nameOf(routed.message(), BasicFormat::header)));
+      }
+    }
     return to.queue() != null
-        ? new Way(isOversized, false)
-        : new Way(List.of(queues, isOversized), queues.size() > 1 && !Commits.fits(routed));
+        ? new Way(List.of(isOversized, tenants), false)
+        : new Way(
+            List.of(queues, isOversized, tenants), queues.size() > 1 && !Commits.fits(routed));
   }
 
   /** The bridge keeps its messages meanwhile. After a failure, the next offer waits again. */
