@@ -10,6 +10,7 @@ import io.quorate.link.v1.Request;
 import io.quorate.link.v1.Room;
 import io.quorate.link.v1.StatsReply;
 import io.quorate.link.v1.StatsRequest;
+import io.quorate.link.v1.TenantHashes;
 import io.quorate.link.v1.TenantStats;
 import io.quorate.link.v1.Traffic;
 import io.quorate.link.v1.TrashQuery;
@@ -66,12 +67,12 @@ public final class QueueRequests {
   /** As {@link io.quorate.raftqueue.api.Broker#tenants}. */
   public CompletableFuture<QueueTenants> tenants(QueueRef queue, int max) {
     return sender
-        .apply(queue, Request.newBuilder().setStats(StatsRequest.newBuilder().setTenants(max)))
+        .apply(queue, Request.newBuilder().setLargestTenants(max))
         .thenApply(
             reply ->
                 new QueueTenants(
-                    reply.getStats().getTenantCount(),
-                    reply.getStats().getTenantsList().stream()
+                    reply.getLargestTenants().getCount(),
+                    reply.getLargestTenants().getTenantsList().stream()
                         .map(QueueRequests::tenantOf)
                         .toList()));
   }
@@ -279,7 +280,9 @@ public final class QueueRequests {
   /** As {@link io.quorate.raftqueue.api.Broker#roomOfTenants}. */
   public CompletableFuture<Map<Long, Long>> roomOfTenants(QueueRef queue, Set<Long> tenants) {
     return sender
-        .apply(queue, Request.newBuilder().setRoom(Room.newBuilder().addAllTenants(tenants)))
+        .apply(
+            queue,
+            Request.newBuilder().setTenantRoom(TenantHashes.newBuilder().addAllHashes(tenants)))
         .thenApply(reply -> reply.getTenantRoom().getMessagesMap());
   }
 

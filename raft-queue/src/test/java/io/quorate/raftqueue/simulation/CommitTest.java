@@ -277,7 +277,7 @@ class CommitTest {
 
   private Commit.Publish needing(QueueRef queue) {
     Commit.Publish plain = publish(queue, 1);
-    return new Commit.Publish(plain.message(), plain.options(), plain.queues(), false, false, true);
+    return plain.needingQueues();
   }
 
   /** The deletion comes before, at each step of, and after a commit. Exactly one of them wins. */

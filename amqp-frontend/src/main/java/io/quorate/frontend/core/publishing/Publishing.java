@@ -390,8 +390,8 @@ public final class Publishing {
         }
       } else {
         Message stamped = arrivals.stamp(marked);
-        boolean needsQueue = held.mandatory() && isOneReplicated(queues);
-        routed.add(new Commit.Publish(stamped, held.options(), queues, false, false, needsQueue));
+        Commit.Publish publish = new Commit.Publish(stamped, held.options(), queues);
+        routed.add(held.mandatory() && isOneReplicated(queues) ? publish.needingQueues() : publish);
         bytes += held.sizeBytes();
       }
     }

@@ -77,11 +77,7 @@ public final class Intake {
 
     /** No other queue gets the message, so a commit must fail if this one is deleted. */
     private Admitted needingQueues() {
-      return new Admitted(
-          new Commit.Publish(
-              message(), publish.options(), queues(), publish.needsRoom(), publish.isMoved(), true),
-          isFromQueue,
-          isDirect);
+      return new Admitted(publish.needingQueues(), isFromQueue, isDirect);
     }
 
     private Admitted sentDirectly() {

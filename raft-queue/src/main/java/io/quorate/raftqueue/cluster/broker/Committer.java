@@ -233,6 +233,7 @@ final class Committer {
             enqueue
                 .setNeedsRoom(publish.needsRoom())
                 .setIsMoved(publish.isMoved())
+                .setIsRestored(publish.isRestored())
                 .setNeedsQueues(publish.needsQueues());
             if (shard == home) {
               transaction.addOperations(Operation.newBuilder().setEnqueue(enqueue));

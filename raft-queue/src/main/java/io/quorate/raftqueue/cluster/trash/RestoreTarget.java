@@ -75,12 +75,8 @@ record RestoreTarget(
             .filter(one -> !one.getIsReplaced())
             .map(
                 one ->
-                    new Commit.Publish(
-                        one.getMessage(),
-                        options(one, isLastValue),
-                        List.of(queue.ref()),
-                        true,
-                        false))
+                    Commit.Publish.restored(
+                        one.getMessage(), options(one, isLastValue), queue.ref()))
             .toList();
     int count = messages.size();
     return broker

@@ -176,7 +176,10 @@ final class RequestHandler {
       queues.whenForwarded(queueId, () -> frontend.confirm(request.getId()));
       return true;
     }
-    QueueLeader known = request.hasStats() ? queues.inspect(queueId) : queues.find(queueId);
+    QueueLeader known =
+        request.hasStats() || request.hasLargestTenants()
+            ? queues.inspect(queueId)
+            : queues.find(queueId);
     Long removed = frontend.result(request.getId());
     if (removed != null) { // an earlier leader may have ended before its reply
       replyRemoved(frontend, request, known, removed);

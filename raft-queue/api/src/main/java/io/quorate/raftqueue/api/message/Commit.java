@@ -73,6 +73,8 @@ public record Commit(
    *     needs no quota
    * @param needsQueues whether the commit is refused if one of the queues is deleted. A message
    *     that needs room needs its queues too
+   * @param isRestored whether it comes from the trash or a backup, and may exceed its tenant's
+   *     length
    */
   public record Publish(
       Message message,
@@ -80,7 +82,12 @@ public record Commit(
       List<QueueRef> queues,
       boolean needsRoom,
       boolean isMoved,
-      boolean needsQueues) {
+      boolean needsQueues,
+      boolean isRestored) {
+
+    public static Publish restored(Message message, PublishOptions options, QueueRef queue) {
+      return new Publish(message, options, List.of(queue), true, false, true, true);
+    }
 
     public Publish(
         Message message,
@@ -88,7 +95,7 @@ public record Commit(
         List<QueueRef> queues,
         boolean needsRoom,
         boolean isMoved) {
-      this(message, options, queues, needsRoom, isMoved, needsRoom);
+      this(message, options, queues, needsRoom, isMoved, needsRoom, false);
     }
 
     public Publish(Message message, PublishOptions options, List<QueueRef> queues) {
@@ -96,11 +103,15 @@ public record Commit(
     }
 
     public Publish withMessage(Message other) {
-      return new Publish(other, options, queues, needsRoom, isMoved, needsQueues);
+      return new Publish(other, options, queues, needsRoom, isMoved, needsQueues, isRestored);
     }
 
     public Publish withQueues(List<QueueRef> others) {
-      return new Publish(message, options, others, needsRoom, isMoved, needsQueues);
+      return new Publish(message, options, others, needsRoom, isMoved, needsQueues, isRestored);
+    }
+
+    public Publish needingQueues() {
+      return new Publish(message, options, queues, needsRoom, isMoved, true, isRestored);
     }
   }
 

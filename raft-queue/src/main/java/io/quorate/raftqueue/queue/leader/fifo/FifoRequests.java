@@ -6,6 +6,7 @@ import io.quorate.link.v1.Reply;
 import io.quorate.link.v1.Request;
 import io.quorate.link.v1.Room;
 import io.quorate.link.v1.StatsReply;
+import io.quorate.link.v1.TenantHashes;
 import io.quorate.link.v1.TenantRoom;
 import io.quorate.log.v1.Operation;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
@@ -56,9 +57,6 @@ public final class FifoRequests {
         queue.deliverer.replyWhenSent(frontend, id, queue.statistics().ofQueue());
       }
       case STATS -> {
-        if (request.getStats().getTenants() > 0) {
-          return TenantList.serve(queue, frontend, id, request.getStats().getTenants());
-        }
         QueueStatistics statistics = queue.statistics();
         StatsReply stats =
             request.getStats().getWithConsumers()
@@ -71,6 +69,10 @@ public final class FifoRequests {
         return purge(queue, frontend, request);
       }
       case ROOM -> room(queue, frontend, id, request.getRoom());
+      case TENANT_ROOM -> roomOfTenants(queue, frontend, id, request.getTenantRoom());
+      case LARGEST_TENANTS -> {
+        return TenantList.serve(queue, frontend, id, request.getLargestTenants());
+      }
       case STREAM, STEP_DOWN -> refuseAsNoStream(frontend, id);
       case DELETE, FORWARDED, LAST_DELIVERIES, TRASH, REMOVALS, LAST_SEQUENCE, KIND_NOT_SET ->
           frontend.refuse(id, Reason.UNAVAILABLE, "request of unknown kind");
@@ -79,14 +81,8 @@ public final class FifoRequests {
   }
 
   private static void room(FifoLeader queue, FrontendSession frontend, long requestId, Room room) {
-    QueueSettings settings = queue.settings();
-    if (room.getTenantsCount() > 0) {
-      TenantRoom.Builder found = TenantRoom.newBuilder();
-      room.getTenantsList()
-          .forEach(tenant -> found.putMessages(tenant, queue.rules.roomOfTenant(tenant, settings)));
-      frontend.reply(Reply.newBuilder().setId(requestId).setTenantRoom(found));
-    } else if (queue.rules.length.hasRoom(
-        settings, room.getMessages(), room.getBytes(), room.getHasDelayed())) {
+    if (queue.rules.length.hasRoom(
+        queue.settings(), room.getMessages(), room.getBytes(), room.getHasDelayed())) {
       frontend.confirm(requestId);
     } else {
       frontend.refuse(
@@ -94,6 +90,16 @@ public final class FifoRequests {
           Reason.PRECONDITION_FAILED,
           "the transaction had no effect: a queue of another shard is full");
     }
+  }
+
+  private static void roomOfTenants(
+      FifoLeader queue, FrontendSession frontend, long requestId, TenantHashes tenants) {
+    QueueSettings settings = queue.settings();
+    TenantRoom.Builder found = TenantRoom.newBuilder();
+    for (long tenant : tenants.getHashesList()) {
+      found.putMessages(tenant, queue.rules.roomOfTenant(tenant, settings));
+    }
+    frontend.reply(Reply.newBuilder().setId(requestId).setTenantRoom(found));
   }
 
   private static void get(FifoLeader queue, FrontendSession frontend, long requestId, Get get) {

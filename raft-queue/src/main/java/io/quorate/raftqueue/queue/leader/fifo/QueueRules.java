@@ -1,7 +1,5 @@
 package io.quorate.raftqueue.queue.leader.fifo;
 
-import io.quorate.raftqueue.queue.leader.messages.MessageStates;
-import io.quorate.raftqueue.queue.leader.messages.Overtaken;
 import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.KeyRule;
 import io.quorate.log.v1.Placement;
@@ -9,7 +7,6 @@ import io.quorate.message.v1.Message;
 import io.quorate.message.v1.MessageKeys;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.TenantSettings;
-import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.message.MessageSize;
 import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.queue.DeadLetter;
@@ -28,6 +25,8 @@ import io.quorate.raftqueue.queue.leader.limits.LastValues;
 import io.quorate.raftqueue.queue.leader.limits.LengthLimit;
 import io.quorate.raftqueue.queue.leader.limits.QueueLease;
 import io.quorate.raftqueue.queue.leader.messages.Attempts;
+import io.quorate.raftqueue.queue.leader.messages.MessageStates;
+import io.quorate.raftqueue.queue.leader.messages.Overtaken;
 import io.quorate.raftqueue.queue.leader.messages.ReadyMessages;
 import io.quorate.raftqueue.queue.leader.turns.Act;
 import io.quorate.raftqueue.queue.leader.turns.Turn;
@@ -72,9 +71,7 @@ public final class QueueRules {
   QueueRules(FifoLeader queue) {
     this.queue = queue;
     this.length = new LengthLimit(queue, () -> queue.dispatch().credit(queue));
-    this.delays =
-        new Delays(
-            queue, () -> queue.context.bounds().burstSteps(), this::followClock);
+    this.delays = new Delays(queue, () -> queue.context.bounds().burstSteps(), this::followClock);
     this.lease =
         new QueueLease(
             queue,
@@ -244,15 +241,14 @@ public final class QueueRules {
   }
 
   /**
-   * A message that another shard has committed cannot be refused. A restore, which alone has both
-   * numbers and the need for room, cannot pass a message, so one tenant would hold up all others.
+   * A message that another shard has committed cannot be refused. A restore cannot pass a message,
+   * so one tenant would hold up all others.
    */
   private boolean isTenantFull(Enqueue enqueue, long tenant, Turn turn) {
-    boolean isRestored = enqueue.getNeedsRoom() && enqueue.hasProducer();
     return turn.settings().limitsTenantLength()
         && turn.hasLease()
         && !enqueue.hasForwarder()
-        && !isRestored
+        && !enqueue.getIsRestored()
         && roomOfTenant(tenant, turn.settings()) == 0;
   }
 

@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.queue.leader.fifo;
 
+import io.quorate.link.v1.LargestTenants;
 import io.quorate.link.v1.Reply;
-import io.quorate.link.v1.StatsReply;
 import io.quorate.link.v1.TenantStats;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.catalog.QueueArgument;
@@ -26,7 +26,7 @@ final class TenantList implements Peeks.Reader {
   private final TenantSettings settings;
   private final FrontendSession frontend;
   private final long requestId;
-  private final StatsReply.Builder stats = StatsReply.newBuilder();
+  private final LargestTenants.Builder largest = LargestTenants.newBuilder();
 
   /** By the position of the message that has the name. */
   private final Map<Long, Unnamed> unnamed = new TreeMap<>();
@@ -47,14 +47,17 @@ final class TenantList implements Peeks.Reader {
     Tenants tenants = queue.states.tenants();
     QueueState state = queue.state();
     if (tenants == null || settings == null || state == null) {
-      frontend.reply(Reply.newBuilder().setId(requestId).setStats(StatsReply.getDefaultInstance()));
+      frontend.reply(
+          Reply.newBuilder()
+              .setId(requestId)
+              .setLargestTenants(LargestTenants.getDefaultInstance()));
       return true;
     } else if (!tenants.prepareFigures()) {
       queue.schedule(queue::touch, 1);
       return false;
     }
     TenantList list = new TenantList(queue, settings, frontend, requestId);
-    list.stats.setTenantCount(tenants.count());
+    list.largest.setCount(tenants.count());
     tenants.largest(Math.min(max, QueueTenants.MAX_LISTED)).forEach(one -> list.add(state, one));
     queue.shared.peeks().add(list);
     return true;
@@ -69,8 +72,8 @@ final class TenantList implements Peeks.Reader {
   public void read(Runnable onEnd) {
     Runnable reply =
         () -> {
-          listed.forEach(stats::addTenants);
-          frontend.reply(Reply.newBuilder().setId(requestId).setStats(stats));
+          listed.forEach(largest::addTenants);
+          frontend.reply(Reply.newBuilder().setId(requestId).setLargestTenants(largest));
           onEnd.run();
         };
     QueueState state = queue.state();

@@ -186,7 +186,7 @@ public final class StreamLeader extends ScheduledQueue
                   request.getStats().getWithConsumers()
                       ? StatsReply.getDefaultInstance() // none has messages
                       : statistics.inDetail()));
-      case DRAIN, ROOM -> frontend.confirm(request.getId());
+      case DRAIN, ROOM, TENANT_ROOM -> frontend.confirm(request.getId());
       case GET,
           PURGE,
           PEEK,
@@ -196,6 +196,7 @@ public final class StreamLeader extends ScheduledQueue
           TRASH,
           REMOVALS,
           LAST_SEQUENCE,
+          LARGEST_TENANTS,
           KIND_NOT_SET ->
           frontend.refuse(
               request.getId(), Reason.PRECONDITION_FAILED, "expected a queue, got a stream");

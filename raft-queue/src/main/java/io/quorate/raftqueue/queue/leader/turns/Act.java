@@ -82,7 +82,7 @@ public enum Act {
   public static Act of(Request request) {
     return switch (request.getKindCase()) {
       case CONSUME -> CONSUME;
-      case GET, ROOM -> USE;
+      case GET, ROOM, TENANT_ROOM -> USE;
       case PURGE -> PURGE;
       case REDECLARE, DELETE -> REDEFINE;
       case DRAIN -> DRAIN;
