@@ -4,6 +4,7 @@ import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.TenantSettings;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.messages.TenantRates;
+import io.quorate.raftqueue.queue.leader.messages.TokenBucket;
 import io.quorate.raftqueue.queue.leader.turns.QueueContext;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import org.jspecify.annotations.Nullable;
@@ -16,16 +17,14 @@ import org.jspecify.annotations.Nullable;
  * them. A message counts until its ack is applied, because it returns if that entry is lost.
  */
 public final class DeliveryCaps extends LimitedDispatch {
-  private final long beganNanos;
-  private final boolean mayHaveDelivered;
+  private final TokenBucket firstBucket;
   private @Nullable TenantRates rates;
   private long maxUnacked = QueueSettings.UNLIMITED;
   private @Nullable TenantSettings tenants;
 
   public DeliveryCaps(QueueContext queue, Dispatch limited) {
     super(queue, limited);
-    this.beganNanos = queue.nanoTime();
-    this.mayHaveDelivered = queue.state() != null;
+    this.firstBucket = TokenBucket.ofNewLeader(queue.nanoTime(), queue.state() != null);
   }
 
   /** The dispatch within the caps of the queue and of its tenants, if there are any. */
@@ -43,7 +42,7 @@ public final class DeliveryCaps extends LimitedDispatch {
   /** They last as long as this leader, whatever becomes of the tenants' messages. */
   public TenantRates rates() {
     if (rates == null) {
-      rates = new TenantRates(queue::nanoTime, queue::schedule, beganNanos, mayHaveDelivered);
+      rates = new TenantRates(queue::nanoTime, queue::schedule, firstBucket);
     }
     return rates;
   }

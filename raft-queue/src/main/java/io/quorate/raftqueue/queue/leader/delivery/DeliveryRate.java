@@ -1,7 +1,7 @@
 package io.quorate.raftqueue.queue.leader.delivery;
 
 import io.quorate.raftqueue.api.catalog.QueueSettings;
-import io.quorate.raftqueue.queue.leader.messages.TenantRates;
+import io.quorate.raftqueue.queue.leader.messages.TokenBucket;
 import io.quorate.raftqueue.queue.leader.turns.QueueContext;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 
@@ -11,22 +11,20 @@ import io.quorate.raftqueue.queue.storage.QueueMessages;
  */
 public final class DeliveryRate extends LimitedDispatch {
 
-  /** Whether {@link #usedUpToNanos} is valid: an earlier leader or this one may have delivered. */
-  private boolean isUsed;
+  private TokenBucket bucket;
 
-  /** The tokens up to this time are spent. A time, so that another rate applies at once. */
-  private long usedUpToNanos;
+  /** 0 without a rate. */
+  private long intervalNanos;
 
   public DeliveryRate(QueueContext queue, Dispatch limited) {
     super(queue, limited);
-    // An earlier leader may have just delivered, so the bucket begins empty.
-    this.isUsed = queue.state() != null;
-    this.usedUpToNanos = queue.nanoTime();
+    this.bucket = TokenBucket.ofNewLeader(queue.nanoTime(), queue.state() != null);
   }
 
   /** The dispatch within the rate of the queue, if it has one. */
   public Dispatch limit(Dispatch dispatch, QueueSettings settings) {
-    if (settings.deliveryIntervalNanos() == 0) {
+    intervalNanos = settings.deliveryIntervalNanos();
+    if (intervalNanos == 0) {
       return dispatch;
     }
     limited = dispatch;
@@ -35,11 +33,11 @@ public final class DeliveryRate extends LimitedDispatch {
 
   /** Whether the queue has a rate, which allows no delivery now. */
   public boolean isUsedUp() {
-    return queue.settings().deliveryIntervalNanos() > 0 && nanosToNextToken(queue.nanoTime()) > 0;
+    return intervalNanos > 0 && nanosToNextToken(queue.nanoTime()) > 0;
   }
 
   private long nanosToNextToken(long now) {
-    return isUsed ? queue.settings().deliveryIntervalNanos() - (now - usedUpToNanos) : 0;
+    return bucket.nanosToToken(now, intervalNanos);
   }
 
   @Override
@@ -55,17 +53,13 @@ public final class DeliveryRate extends LimitedDispatch {
 
   @Override
   public void onDelivered(QueueContext queue) {
-    long earliest = queue.nanoTime() - TenantRates.SLACK_NANOS;
-    long next = usedUpToNanos + queue.settings().deliveryIntervalNanos();
-    usedUpToNanos = isUsed && next - earliest > 0 ? next : earliest;
-    isUsed = true;
+    bucket = bucket.withoutToken(queue.nanoTime(), intervalNanos);
   }
 
   @Override
   public long deliverable(QueueContext queue) {
-    long interval = queue.settings().deliveryIntervalNanos();
-    long savedNanos = Math.min(TenantRates.SLACK_NANOS, -nanosToNextToken(queue.nanoTime()));
-    return Math.min(limited.deliverable(queue), 1 + Math.max(0, savedNanos) / interval);
+    return Math.min(
+        limited.deliverable(queue), 1 + bucket.spareTokens(queue.nanoTime(), intervalNanos));
   }
 
   @Override

@@ -42,11 +42,8 @@ final class Lane {
   /** Of a group: its messages that wait for their retries; null if there is none. */
   @Nullable ReadyPositions retries;
 
-  /** Of a tenant: whether its rate holds its ready messages back. */
-  boolean awaitsRate;
-
-  /** While it {@link #awaitsRate}, the time of its bucket in {@link TenantRates}. */
-  long usedUpToNanos;
+  /** Of a tenant: while its rate holds its ready messages back, the bucket that it waits with. */
+  @Nullable TokenBucket emptyBucket;
 
   Lane(long id, long turn) {
     this.id = id;

@@ -3,26 +3,18 @@ package io.quorate.raftqueue.queue.leader.messages;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 
 /**
- * A token bucket for each tenant of a queue ({@code x-tenant-max-delivery-rate}). A bucket is the
- * time up to which its tokens are spent, so that another rate applies at once.
+ * A {@link TokenBucket} for each tenant of a queue ({@code x-tenant-max-delivery-rate}).
  *
- * <p>Invariant: a tenant without a bucket has spent no token after {@code forgottenUpToNanos}. So
+ * <p>Invariant: {@code ofOthers} is no fuller than the bucket of any tenant that is not listed. So
  * neither a new leader nor a lack of memory lets a tenant exceed its rate.
  */
 public final class TenantRates {
-  /** A bucket holds one token and those of this time, by which timers and acks can be late. */
-  public static final long SLACK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-
   /** Each takes about 100 bytes. */
   static final int MAX_BUCKETS = 100_000;
-
-  /** It is longer than the interval of any rate. */
-  private static final long LONG_AGO_NANOS = Long.MAX_VALUE / 4;
 
   /** Full buckets are forgotten this often, also in a queue that delivers nothing. */
   private static final long SWEEP_MS = 7_000;
@@ -31,40 +23,35 @@ public final class TenantRates {
   private final ObjLongConsumer<Runnable> schedule;
 
   /** The tenant that was served longest ago is first. */
-  private Map<Long, Long> usedUpToNanos = new LinkedHashMap<>();
+  private Map<Long, TokenBucket> buckets = new LinkedHashMap<>();
 
-  private long forgottenUpToNanos;
+  private TokenBucket ofOthers;
   private long lastIntervalNanos;
   private boolean isSweeping;
 
   /**
    * @param schedule runs a task after so many milliseconds
-   * @param mayHaveDelivered whether an earlier leader may have delivered up to {@code beganNanos}
+   * @param first the bucket with which each tenant begins
    */
-  public TenantRates(
-      LongSupplier nanoTime,
-      ObjLongConsumer<Runnable> schedule,
-      long beganNanos,
-      boolean mayHaveDelivered) {
+  public TenantRates(LongSupplier nanoTime, ObjLongConsumer<Runnable> schedule, TokenBucket first) {
     this.nanoTime = nanoTime;
     this.schedule = schedule;
-    this.forgottenUpToNanos = mayHaveDelivered ? beganNanos : beganNanos - LONG_AGO_NANOS;
+    this.ofOthers = first;
   }
 
-  long usedUpToNanos(long tenant) {
-    return usedUpToNanos.getOrDefault(tenant, forgottenUpToNanos);
+  TokenBucket bucketOf(long tenant) {
+    return buckets.getOrDefault(tenant, ofOthers);
   }
 
-  /** Returns 0 or less if a bucket with this time has a token. */
-  long nanosToToken(long usedUpTo, long intervalNanos) {
-    return intervalNanos - (nanoTime.getAsLong() - usedUpTo);
+  /** As {@link TokenBucket#nanosToToken}, at the present time. */
+  long nanosToToken(TokenBucket bucket, long intervalNanos) {
+    return bucket.nanosToToken(nanoTime.getAsLong(), intervalNanos);
   }
 
   void take(long tenant, long intervalNanos) {
-    long earliest = nanoTime.getAsLong() - SLACK_NANOS;
-    long next = later(usedUpToNanos(tenant) + intervalNanos, earliest);
-    usedUpToNanos.remove(tenant);
-    usedUpToNanos.put(tenant, next);
+    TokenBucket next = bucketOf(tenant).withoutToken(nanoTime.getAsLong(), intervalNanos);
+    buckets.remove(tenant);
+    buckets.put(tenant, next);
     lastIntervalNanos = intervalNanos;
     forget(2); // so more leave than come
     if (!isSweeping) {
@@ -75,34 +62,30 @@ public final class TenantRates {
 
   /** Forgets the buckets that are full, or too many. Returns false if it has stopped at its max. */
   private boolean forget(int max) {
-    long earliest = nanoTime.getAsLong() - SLACK_NANOS;
-    Iterator<Long> oldest = usedUpToNanos.values().iterator();
+    long now = nanoTime.getAsLong();
+    Iterator<TokenBucket> oldest = buckets.values().iterator();
     for (int i = 0; i < max && oldest.hasNext(); i++) {
-      long usedUpTo = oldest.next();
-      if (earliest - usedUpTo < lastIntervalNanos && usedUpToNanos.size() <= MAX_BUCKETS) {
+      TokenBucket bucket = oldest.next();
+      if (!bucket.isFull(now, lastIntervalNanos) && buckets.size() <= MAX_BUCKETS) {
         return true;
       }
       oldest.remove();
-      forgottenUpToNanos = later(forgottenUpToNanos, usedUpTo);
+      ofOthers = bucket.compareTo(ofOthers) > 0 ? bucket : ofOthers;
     }
     return !oldest.hasNext();
   }
 
   private void sweep() {
     boolean isComplete = forget(QueueLanes.MAX_STEPS);
-    isSweeping = !usedUpToNanos.isEmpty();
+    isSweeping = !buckets.isEmpty();
     if (isSweeping) {
       schedule.accept(this::sweep, isComplete ? SWEEP_MS : 1);
     } else {
-      usedUpToNanos = new LinkedHashMap<>(); // the table of a map never shrinks
+      buckets = new LinkedHashMap<>(); // the table of a map never shrinks
     }
   }
 
   int bucketCount() {
-    return usedUpToNanos.size();
-  }
-
-  private static long later(long oneNanos, long otherNanos) {
-    return oneNanos - otherNanos > 0 ? oneNanos : otherNanos;
+    return buckets.size();
   }
 }

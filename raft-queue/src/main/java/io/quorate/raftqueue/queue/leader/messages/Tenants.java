@@ -9,6 +9,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
@@ -38,10 +39,7 @@ public final class Tenants extends QueueLanes {
           .thenComparingLong(tenant -> tenant.id);
 
   private static final Comparator<Lane> BY_NEXT_TOKEN =
-      (one, other) ->
-          one.usedUpToNanos != other.usedUpToNanos
-              ? Long.signum(one.usedUpToNanos - other.usedUpToNanos)
-              : Long.compare(one.id, other.id);
+      Comparator.comparing(Tenants::emptyBucketOf).thenComparingLong(tenant -> tenant.id);
 
   private final TenantRates rates;
   private final TreeSet<Lane> waits = new TreeSet<>(BY_NEXT_TOKEN);
@@ -64,14 +62,13 @@ public final class Tenants extends QueueLanes {
 
   @Override
   Object receiver(Lane tenant) {
-    return tenant.awaitsRate || tenant.unacked >= caps.maxUnacked() ? LATER : ANY;
+    return tenant.emptyBucket != null || tenant.unacked >= caps.maxUnacked() ? LATER : ANY;
   }
 
   @Override
   boolean confirm(Lane tenant) {
     if (lacksToken(tenant)) {
-      tenant.awaitsRate = true;
-      tenant.usedUpToNanos = rates.usedUpToNanos(tenant.id);
+      tenant.emptyBucket = rates.bucketOf(tenant.id);
       waits.add(tenant);
     }
     list(tenant);
@@ -80,7 +77,7 @@ public final class Tenants extends QueueLanes {
 
   private boolean lacksToken(Lane tenant) {
     return caps.deliveryIntervalNanos() > 0
-        && rates.nanosToToken(rates.usedUpToNanos(tenant.id), caps.deliveryIntervalNanos()) > 0;
+        && rates.nanosToToken(rates.bucketOf(tenant.id), caps.deliveryIntervalNanos()) > 0;
   }
 
   @Override
@@ -96,21 +93,25 @@ public final class Tenants extends QueueLanes {
 
   @Override
   void onEmpty(Lane tenant) {
-    if (tenant.awaitsRate) {
+    if (tenant.emptyBucket != null) {
       endWait(tenant);
     }
   }
 
   private void endWait(Lane tenant) {
     waits.remove(tenant);
-    tenant.awaitsRate = false;
+    tenant.emptyBucket = null;
+  }
+
+  private static TokenBucket emptyBucketOf(Lane waiting) {
+    return Objects.requireNonNull(waiting.emptyBucket);
   }
 
   /** Returns {@code Long.MAX_VALUE} if no tenant waits for its rate. */
   long nanosToNextToken() {
     return waits.isEmpty()
         ? Long.MAX_VALUE
-        : rates.nanosToToken(waits.first().usedUpToNanos, caps.deliveryIntervalNanos());
+        : rates.nanosToToken(emptyBucketOf(waits.first()), caps.deliveryIntervalNanos());
   }
 
   @Override

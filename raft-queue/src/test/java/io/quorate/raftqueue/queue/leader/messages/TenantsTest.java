@@ -34,7 +34,8 @@ class TenantsTest {
   private long nowNanos;
   private final ArrayDeque<Runnable> timers = new ArrayDeque<>();
   private final TenantRates rates =
-      new TenantRates(() -> nowNanos, (task, delayMs) -> timers.add(task), 0, false);
+      new TenantRates(
+          () -> nowNanos, (task, delayMs) -> timers.add(task), TokenBucket.ofNewLeader(0, false));
   private final Tenants tenants = new Tenants(messages, ready::contains, caps(UNLIMITED, 0), rates);
 
   private static TenantSettings caps(long maxUnacked, long intervalNanos) {
@@ -150,20 +151,20 @@ class TenantsTest {
     long second = append(1, 0);
     long other = append(2, 0);
     assertThat(List.of(deliver(), deliver())).containsExactly(other, -1L);
-    assertThat(tenants.nanosToNextToken()).isEqualTo(SECOND - TenantRates.SLACK_NANOS);
+    assertThat(tenants.nanosToNextToken()).isEqualTo(SECOND - TokenBucket.SLACK_NANOS);
     nowNanos += SECOND;
     assertThat(deliver()).isEqualTo(second);
   }
 
   @Test
   void aForgottenBucketGivesNoToken() {
-    assertThat(rates.nanosToToken(rates.usedUpToNanos(1), SECOND)).isNotPositive();
+    assertThat(rates.nanosToToken(rates.bucketOf(1), SECOND)).isNotPositive();
     for (long tenant = 1; tenant <= TenantRates.MAX_BUCKETS + 10; tenant++) {
       rates.take(tenant, SECOND);
     }
-    assertThat(rates.nanosToToken(rates.usedUpToNanos(1), SECOND)).isPositive();
+    assertThat(rates.nanosToToken(rates.bucketOf(1), SECOND)).isPositive();
     nowNanos += 2 * SECOND;
-    assertThat(rates.nanosToToken(rates.usedUpToNanos(1), SECOND)).isNotPositive();
+    assertThat(rates.nanosToToken(rates.bucketOf(1), SECOND)).isNotPositive();
   }
 
   @Test
