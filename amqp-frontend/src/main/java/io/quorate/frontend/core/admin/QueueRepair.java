@@ -58,6 +58,7 @@ public final class QueueRepair {
   private final QueueDefinition source;
   private final Repair repair;
   private final Selection selection;
+  private final FullTenants fullTenants;
 
   private final Executor executor;
   private final NavigableSet<Long> chosen;
@@ -68,8 +69,8 @@ public final class QueueRepair {
   /** The first message that a transaction held, or whose tenant was full; 0 without one. */
   private long firstHeld;
 
-  /** Null if a full tenant stops the repair, as a full queue does. */
-  private @Nullable FullTenants fullTenants;
+  /** Whether {@link #returnToHeld} has begun another pass. */
+  private boolean hasReturned;
 
   /** 0 before the first run. */
   private long next;
@@ -102,7 +103,7 @@ public final class QueueRepair {
     this.repair = repair;
     this.selection = new Selection(repair.selector(), source);
     this.executor = executor;
-    this.fullTenants = repair.isPlan() ? null : new FullTenants(broker, executor);
+    this.fullTenants = new FullTenants(broker, executor);
     this.chosen = new TreeSet<>(repair.positions());
     chosen.removeIf(at -> at < repair.from() || (repair.to() != 0 && at > repair.to()));
   }
@@ -111,9 +112,6 @@ public final class QueueRepair {
   public QueueRepair ofReady(long most) {
     takesOnlyReady = true;
     limit = most;
-    if (most != Long.MAX_VALUE) {
-      fullTenants = null; // younger messages must not take the place of the oldest
-    }
     return this;
   }
 
@@ -138,7 +136,7 @@ public final class QueueRepair {
     }
     next = firstHeld;
     firstHeld = 0;
-    fullTenants = null;
+    hasReturned = true;
     return true;
   }
 
@@ -339,8 +337,16 @@ public final class QueueRepair {
             executor);
   }
 
+  /**
+   * Otherwise a full tenant stops the repair, as a full queue does. Within a limit, younger
+   * messages must not take the place of the oldest.
+   */
+  private boolean canPassFullTenants() {
+    return !repair.isPlan() && limit == Long.MAX_VALUE && !hasReturned;
+  }
+
   private CompletableFuture<Part> passFullTenants(Part part) {
-    if (fullTenants == null) {
+    if (!canPassFullTenants()) {
       return completedFuture(part);
     }
     List<Copy> all = part.copies.values().stream().flatMap(List::stream).toList();
