@@ -40,8 +40,7 @@ final class AvailabilityChecker extends Checker {
     Nodes nodes = new Nodes(history);
     long drain = history.phaseStart("drain");
     long end = drain < 0 ? publishes.stream().mapToLong(Operation::end).max().orElse(0) : drain;
-    Set<String> limited =
-        new HashSet<>(SingleActiveConsumerChecker.queues(history, Event.TENANT_MAX_LENGTH));
+    Set<String> limited = new HashSet<>(history.queuesWith(Event.TENANT_MAX_LENGTH));
     history.forEach(limit -> limited.add(limit.target()), Kind.LIMIT);
     Predicate<Operation> isAnswered = // a full queue answers by a refusal
         publish -> publish.ok() || (publish.isRefused() && limited.contains(publish.target()));

@@ -30,6 +30,12 @@ public final class History {
   private final Disturbances disturbances;
   private final Channels channels;
 
+  /** When clients acked, requeued or discarded their deliveries: by channel and delivery tag. */
+  private final Map<Integer, Map<Long, Long>> answers = new HashMap<>();
+
+  /** A delivery that its channel certainly has, from its arrival until a time. */
+  record Held(Operation delivery, long until) {}
+
   private History(List<Operation> unordered) {
     operations = unordered.stream().sorted(Comparator.comparingLong(Operation::start)).toList();
     byKind = operations.stream().collect(Collectors.groupingBy(Operation::kind));
@@ -49,6 +55,11 @@ public final class History {
     byMessage.forEach(this::addMessage);
     disturbances = new Disturbances(this);
     channels = new Channels(this);
+    for (Operation answer : all(Kind.ACK, Kind.REQUEUE, Kind.DISCARD)) {
+      answers
+          .computeIfAbsent(answer.channel(), channel -> new HashMap<>())
+          .put(answer.tag(), answer.start());
+    }
   }
 
   /** A publish through bindings belongs to each queue that the message came to. */
@@ -137,6 +148,30 @@ public final class History {
    */
   public List<MessageHistory> messages() {
     return messages;
+  }
+
+  /** The queues that were declared with an argument. */
+  Set<String> queuesWith(String argument) {
+    return all(Kind.DECLARE_QUEUE).stream()
+        .filter(declaration -> declaration.detail().contains(argument))
+        .map(Operation::target)
+        .collect(Collectors.toSet());
+  }
+
+  Held held(Operation delivery) {
+    long answered =
+        answers
+            .getOrDefault(delivery.channel(), Map.of())
+            .getOrDefault(delivery.tag(), Long.MAX_VALUE);
+    return new Held(delivery, Math.min(answered, channels.certainlyOpenUntil(delivery.channel())));
+  }
+
+  /**
+   * Whether a fault explains a later delivery that ignores a held one. The cluster cannot know what
+   * consumers do at a node that it does not reach.
+   */
+  boolean isExcused(Held held, Operation later) {
+    return disturbances.anyFaultOf(held.delivery().node(), held.delivery().start(), later.end());
   }
 
   /** Operations on messages that were never published. */

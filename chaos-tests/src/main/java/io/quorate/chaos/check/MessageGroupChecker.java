@@ -18,20 +18,14 @@ final class MessageGroupChecker extends Checker {
 
   private record Group(String queue, int publisher, int number) {}
 
-  /** The queues with message groups. */
-  static Set<String> queues(History history) {
-    return SingleActiveConsumerChecker.queues(history, Event.MESSAGE_GROUPS);
-  }
-
   @Override
   boolean applies(History history) {
-    return !queues(history).isEmpty();
+    return !history.queuesWith(Event.MESSAGE_GROUPS).isEmpty();
   }
 
   @Override
   void check(History history, Findings findings) {
-    Set<String> queues = queues(history);
-    Map<Integer, Map<Long, Long>> answers = SingleActiveConsumerChecker.answers(history);
+    Set<String> queues = history.queuesWith(Event.MESSAGE_GROUPS);
     Map<Group, List<Operation>> deliveries =
         history.all(Kind.DELIVER).stream()
             .filter(delivery -> queues.contains(delivery.target()) && delivery.message() != null)
@@ -39,7 +33,7 @@ final class MessageGroupChecker extends Checker {
                 Collectors.groupingBy(
                     MessageGroupChecker::group, HashMap::new, Collectors.toList()));
     for (List<Operation> ofGroup : deliveries.values()) {
-      SingleActiveConsumerChecker.check(history, ofGroup, answers, findings);
+      SingleActiveConsumerChecker.check(history, ofGroup, findings);
     }
     findings.require(SingleActiveConsumerChecker.ACTIVE);
   }

@@ -29,8 +29,8 @@ final class PublisherOrderChecker extends Checker {
   @Override
   void check(History history, Findings findings) {
     Map<Stream, Message> last = new HashMap<>();
-    Set<String> grouped = MessageGroupChecker.queues(history);
-    Set<String> ofTenants = SingleActiveConsumerChecker.queues(history, Event.TENANT_KEY);
+    Set<String> grouped = history.queuesWith(Event.MESSAGE_GROUPS);
+    Set<String> ofTenants = history.queuesWith(Event.TENANT_KEY);
     for (Operation delivery : history.all(Kind.DELIVER, Kind.GET)) {
       Message message = delivery.message();
       if (delivery.isDelivery()
@@ -79,7 +79,7 @@ final class PublisherOrderChecker extends Checker {
         shared.add(consume.target());
       }
     }
-    shared.removeAll(SingleActiveConsumerChecker.queues(history));
+    shared.removeAll(history.queuesWith(Event.SINGLE_ACTIVE));
     history.all(Kind.GET, Kind.REQUEUE).forEach(one -> shared.add(one.target()));
     Set<String> single = new HashSet<>(consumedUntil.keySet());
     single.removeAll(shared);

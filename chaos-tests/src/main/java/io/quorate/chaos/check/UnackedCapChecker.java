@@ -1,6 +1,6 @@
 package io.quorate.chaos.check;
 
-import io.quorate.chaos.check.SingleActiveConsumerChecker.Held;
+import io.quorate.chaos.check.History.Held;
 import io.quorate.chaos.history.Event;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -24,9 +24,8 @@ final class UnackedCapChecker extends Checker {
 
   @Override
   void check(History history, Findings findings) {
-    Map<Integer, Map<Long, Long>> answers = SingleActiveConsumerChecker.answers(history);
     for (Tenant tenant : Tenant.with(history, Event.TENANT_MAX_UNACKED)) {
-      List<Held> held = held(history, List.of(tenant), answers);
+      List<Held> held = held(history, List.of(tenant));
       findings.count(
           TENANT_AT_CAP, check(history, tenant.toString(), held, tenant.maxUnacked(), findings));
     }
@@ -38,19 +37,18 @@ final class UnackedCapChecker extends Checker {
         (queue, tenants) -> {
           int cap = tenants.get(0).cap(Event.MAX_UNACKED);
           findings.count(
-              QUEUE_AT_CAP, check(history, queue, held(history, tenants, answers), cap, findings));
+              QUEUE_AT_CAP, check(history, queue, held(history, tenants), cap, findings));
         });
     if (!queues.isEmpty()) {
       findings.require(QUEUE_AT_CAP);
     }
   }
 
-  private static List<Held> held(
-      History history, List<Tenant> tenants, Map<Integer, Map<Long, Long>> answers) {
+  private static List<Held> held(History history, List<Tenant> tenants) {
     return tenants.stream()
         .flatMap(tenant -> tenant.deliveries().stream())
         .sorted(Comparator.comparingLong(Operation::end))
-        .map(delivery -> Held.of(history, delivery, answers))
+        .map(history::held)
         .toList();
   }
 
@@ -62,10 +60,7 @@ final class UnackedCapChecker extends Checker {
     for (Held next : all) {
       Operation delivery = next.delivery();
       held.add(next);
-      held.removeIf(
-          one ->
-              one.until() <= delivery.end()
-                  || SingleActiveConsumerChecker.isExcused(history, one.delivery(), delivery));
+      held.removeIf(one -> one.until() <= delivery.end() || history.isExcused(one, delivery));
       if (held.contains(next) && held.size() > cap) {
         findings.violation(
             "%s has too many unacknowledged messages: expected %d at most, got %s"
