@@ -102,6 +102,10 @@ class MessageSelectorTest {
         .containsExactly("m4807", "m3607", "m2407", "m1207", "m7");
     assertThat(peek("many", "header=customer&header_value=small&search=m24"))
         .containsExactly("m2407");
+    JsonObject named = api.get(messages("many") + "?search=%22CUSTOMER%22:%22small%22&count=500");
+    assertThat(named.get("searched").getAsInt()).isEqualTo(500);
+    assertThat(named.getAsJsonArray("messages")).singleElement().asString().contains("\"m7\"");
+    assertThat(peek("many", "routing_key=many&search=M2407&body_bytes=2")).containsExactly("m2");
     assertThat(quorate.succeed("queue peek many --header customer=small --limit 2"))
         .contains("m7", "m1207", "continue with --from 1209")
         .doesNotContain("m2407", "customer: c");

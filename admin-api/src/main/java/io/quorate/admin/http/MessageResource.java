@@ -7,7 +7,6 @@ import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.AdminSettings;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
-import io.quorate.admin.service.TextSearch;
 import io.quorate.message.v1.Delivery;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.PeekedMessage;
@@ -155,36 +154,25 @@ record MessageResource(Services services) implements Routes.Resource {
 
   private CompletableFuture<MessagesView> peek(Call call) {
     boolean isBackwards = call.flag("backwards");
-    String text = call.query("search");
     Selector selector = Selectors.inQuery(call);
+    Selector withText = selector.withText(call.query("search"));
     int bodyBytes = (int) Math.min(Integer.MAX_VALUE, call.wholeNumber("body_bytes", BODY_BYTES));
     PeekOptions options =
         new PeekOptions(
             call.wholeNumber("position", isBackwards ? PeekOptions.END : PeekOptions.FRONT),
             isBackwards,
             (int) Math.max(1, Math.min(MAX_PAGE, call.wholeNumber("count", 100))),
-            text.isEmpty() ? bodyBytes : Integer.MAX_VALUE);
+            bodyBytes);
     return services.stream(call.user(), call.vhost(), call.path("queue"))
-        .peek(call.query("from"), options, selector)
+        .peek(call.query("from"), options, withText)
         .thenApplyAsync(
-            page -> {
-              TextSearch search = new TextSearch(text);
-              return new MessagesView(
-                  page.messages().stream()
-                      .filter(one -> text.isEmpty() || has(one.getDelivery().getMessage(), search))
-                      .map(one -> describe(one, bodyBytes))
-                      .toList(),
-                  page.next() == 0 ? null : page.next(),
-                  text.isEmpty() && !selector.hasCondition() ? null : page.searched(),
-                  selector.hasCondition() ? true : null);
-            },
+            page ->
+                new MessagesView(
+                    page.messages().stream().map(this::describe).toList(),
+                    page.next() == 0 ? null : page.next(),
+                    withText.hasCondition() ? page.searched() : null,
+                    selector.hasCondition() ? true : null),
             services.executor());
-  }
-
-  private boolean has(Message message, TextSearch search) {
-    return search.isIn(message.getRoutingKey())
-        || search.isIn(Json.of(properties(message)).toString())
-        || search.isIn(message.getBody());
   }
 
   private CompletableFuture<CancelledView> cancelDelayed(Call call) {
@@ -194,11 +182,11 @@ record MessageResource(Services services) implements Routes.Resource {
         .thenApply(CancelledView::new);
   }
 
-  private Peeked describe(PeekedMessage peeked, int bodyBytes) {
+  private Peeked describe(PeekedMessage peeked) {
     Delivery delivery = peeked.getDelivery();
     Message message = delivery.getMessage();
     int node = peeked.getConsumerNode();
-    ByteString body = message.getBody().substring(0, Math.min(message.getBody().size(), bodyBytes));
+    ByteString body = message.getBody();
     ByteString text = body.size() < peeked.getBodyBytes() ? withoutCutCharacter(body) : body;
     return new Peeked(
         delivery.getPosition(),

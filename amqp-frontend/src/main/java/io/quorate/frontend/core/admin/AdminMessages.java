@@ -344,7 +344,7 @@ public final class AdminMessages implements Messages {
                 .thenCompose(
                     found ->
                         selector.hasCondition()
-                            ? new MessageSearch(
+                            ? new SelectedPage(
                                     page -> peek(found, page),
                                     new Selection(selector, found),
                                     options)

@@ -326,7 +326,8 @@ public final class QueueRepair {
   private CompletableFuture<Part> read(Part part) {
     List<Long> wanted = List.copyOf(chosen.subSet(part.end, true, last, true));
     int count = repair.isForAll() ? maxMessages : Math.max(1, wanted.size());
-    int bodyBytes = repair.action() == Action.DELETE || repair.isPlan() ? 0 : Integer.MAX_VALUE;
+    boolean isCopied = repair.action() != Action.DELETE && !repair.isPlan();
+    int bodyBytes = isCopied || selection.needsBody() ? Integer.MAX_VALUE : 0;
     return broker
         .peek(source.ref(), new PeekOptions(part.end, false, count, bodyBytes, wanted))
         .thenComposeAsync(

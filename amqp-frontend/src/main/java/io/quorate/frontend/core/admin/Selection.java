@@ -2,18 +2,39 @@ package io.quorate.frontend.core.admin;
 
 import io.quorate.frontend.message.BasicFormat;
 import io.quorate.frontend.message.DeathOrigin;
+import io.quorate.frontend.message.PropertyNames;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.PeekedMessage;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.TenantSettings;
 import io.quorate.raftqueue.api.message.Selector;
+import java.nio.charset.StandardCharsets;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a {@link Selector} chooses a message of a queue, for reading and for repairs. It
- * sees a message as consumers of AMQP 0-9-1 do, and needs no body.
+ * sees a message as consumers of AMQP 0-9-1 do.
  */
-record Selection(Selector selector, QueueDefinition queue) {
+final class Selection {
+  private final Selector selector;
+  private final QueueDefinition queue;
+  private final @Nullable TextSearch search;
+
+  Selection(Selector selector, QueueDefinition queue) {
+    this.selector = selector;
+    this.queue = queue;
+    String text = selector.text();
+    this.search = text == null ? null : new TextSearch(text);
+  }
+
+  /** Whether {@link #has} needs messages with their whole bodies. */
+  boolean needsBody() {
+    return search != null;
+  }
 
   boolean has(PeekedMessage peeked) {
     Message message = peeked.getDelivery().getMessage();
@@ -22,7 +43,32 @@ record Selection(Selector selector, QueueDefinition queue) {
     String source = selector.source();
     return (key == null || key.equals(BasicFormat.routingKey(message)))
         && (header == null || isWanted(BasicFormat.header(message, header)))
-        && (source == null || source.equals(sourceOf(peeked)));
+        && (source == null || source.equals(sourceOf(peeked)))
+        && (search == null || hasText(message, search));
+  }
+
+  private static boolean hasText(Message message, TextSearch search) {
+    return search.isIn(BasicFormat.routingKey(message))
+        || search.isIn(show(PropertyNames.decode(BasicFormat.properties(message))))
+        || search.isIn(message.getBody());
+  }
+
+  /** Properties look as in the HTTP API, so that a name can be searched for with its value. */
+  private static String show(@Nullable Object value) {
+    if (value instanceof Map<?, ?> table) {
+      return table.entrySet().stream()
+          .map(field -> show(field.getKey()) + ":" + show(field.getValue()))
+          .collect(Collectors.joining(",", "{", "}"));
+    } else if (value instanceof List<?> items) {
+      return items.stream().map(Selection::show).collect(Collectors.joining(",", "[", "]"));
+    } else if (value instanceof Date time) {
+      return Long.toString(time.toInstant().getEpochSecond());
+    } else if (value == null || value instanceof Number || value instanceof Boolean) {
+      return String.valueOf(value);
+    }
+    return "\""
+        + (value instanceof byte[] octets ? new String(octets, StandardCharsets.UTF_8) : value)
+        + "\"";
   }
 
   /**

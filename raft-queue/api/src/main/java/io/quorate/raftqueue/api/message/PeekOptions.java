@@ -29,6 +29,10 @@ public record PeekOptions(
     return new PeekOptions(other, backwards, maxMessages, maxBodyBytes, onlyPositions);
   }
 
+  public PeekOptions withWholeBodies() {
+    return new PeekOptions(position, backwards, maxMessages, Integer.MAX_VALUE, onlyPositions);
+  }
+
   public PeekOptions withMaxMessages(int other) {
     return new PeekOptions(position, backwards, other, maxBodyBytes, onlyPositions);
   }

@@ -1,4 +1,4 @@
-package io.quorate.admin.service;
+package io.quorate.frontend.core.admin;
 
 import com.google.protobuf.ByteString;
 import java.io.IOException;
@@ -12,7 +12,7 @@ import java.nio.charset.StandardCharsets;
  * Looks for a text in any case of its letters. It copies no body, and by the algorithm of Knuth,
  * Morris and Pratt its time grows only with the length of the body. Thread-safe.
  */
-public final class TextSearch {
+final class TextSearch {
 
   private static final int BUFFER = 2_048;
 
@@ -21,7 +21,7 @@ public final class TextSearch {
   /** For each length of a partial match, the length of the next shorter one that ends there too. */
   private final int[] shorter;
 
-  public TextSearch(String text) {
+  TextSearch(String text) {
     wanted = text.toCharArray();
     shorter = new int[wanted.length + 1];
     for (int i = 0; i < wanted.length; i++) {
@@ -30,12 +30,12 @@ public final class TextSearch {
     }
   }
 
-  public boolean isIn(String text) {
+  boolean isIn(String text) {
     return isIn(new StringReader(text));
   }
 
   /** Reads the bytes as UTF-8, so it also finds a text within binary data. */
-  public boolean isIn(ByteString body) {
+  boolean isIn(ByteString body) {
     return isIn(new InputStreamReader(body.newInput(), StandardCharsets.UTF_8));
   }
 

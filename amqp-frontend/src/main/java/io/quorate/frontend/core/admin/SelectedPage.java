@@ -2,6 +2,7 @@ package io.quorate.frontend.core.admin;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.message.v1.PeekedMessage;
 import io.quorate.raftqueue.api.message.MessageSize;
@@ -15,9 +16,10 @@ import java.util.function.Function;
 
 /**
  * Fills one page with the messages of a {@link Selection}. It reads one page of the queue at a
- * time, and ends early if that takes long, so that its caller sees progress and can stop.
+ * time, and ends early if that takes long, so that its caller sees progress and can stop. A search
+ * in whole bodies ends after the first page, which has as many messages as were asked for.
  */
-final class MessageSearch {
+final class SelectedPage {
 
   private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int READ_MESSAGES = 1_000;
@@ -34,7 +36,7 @@ final class MessageSearch {
   private long bytes;
   private int searched;
 
-  MessageSearch(
+  SelectedPage(
       Function<PeekOptions, CompletableFuture<PeekResult>> pages,
       Selection selection,
       PeekOptions options) {
@@ -48,8 +50,9 @@ final class MessageSearch {
   }
 
   private CompletableFuture<PeekResult> readFrom(long position) {
+    PeekOptions from = options.withPosition(position);
     return pages
-        .apply(options.withPosition(position).withMaxMessages(READ_MESSAGES))
+        .apply(selection.needsBody() ? from.withWholeBodies() : from.withMaxMessages(READ_MESSAGES))
         .thenComposeAsync(this::take);
   }
 
@@ -60,13 +63,27 @@ final class MessageSearch {
       }
       searched++;
       if (selection.has(peeked)) {
-        found.add(withOwnBytes(peeked));
-        bytes += MessageSize.inFlight(peeked.getDelivery().getMessage());
+        PeekedMessage kept = withOwnBytes(cut(peeked));
+        found.add(kept);
+        bytes += MessageSize.inFlight(kept.getDelivery().getMessage());
       }
     }
-    return page.next() == 0 || isFull() || System.nanoTime() - endNanos >= 0
+    return page.next() == 0
+            || isFull()
+            || selection.needsBody()
+            || System.nanoTime() - endNanos >= 0
         ? endBefore(page.next())
         : readFrom(page.next());
+  }
+
+  private PeekedMessage cut(PeekedMessage peeked) {
+    ByteString body = peeked.getDelivery().getMessage().getBody();
+    PeekedMessage.Builder shorter = peeked.toBuilder();
+    shorter
+        .getDeliveryBuilder()
+        .getMessageBuilder()
+        .setBody(body.substring(0, Math.min(body.size(), options.maxBodyBytes())));
+    return shorter.build();
   }
 
   /** A body can be a view of a whole reply or block, which one match must not keep in memory. */

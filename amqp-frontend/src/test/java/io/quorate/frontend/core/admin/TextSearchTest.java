@@ -1,4 +1,4 @@
-package io.quorate.admin.service;
+package io.quorate.frontend.core.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
