@@ -149,6 +149,8 @@ class QueueMoveTest {
 
       moveOn("later");
 
+      assertThat(quorate("queue list --match later", 0))
+          .containsPattern("READY +UNACKED +DELAYED .*\\s+/ +later +0 +1 +50 ");
       String page =
           new ApiCalls(nodes.api(2), "guest:guest")
               .succeed("GET", "quorate/v1/queues/%2F/later/messages", "");

@@ -43,12 +43,18 @@ final class QueueText {
     return whole.fits(out) ? whole : withProblems(counts(queues));
   }
 
+  /** The column of delayed messages is there only if a queue has some. */
   private static Table<Queue> counts(List<Queue> queues) {
-    return new Table<>(queues)
-        .left("VHOST", Queue::getVhost)
-        .left("NAME", Queue::getName)
-        .right("READY", stats(QueueStats::getReady))
-        .right("UNACKED", stats(QueueStats::getUnacked))
+    Table<Queue> table =
+        new Table<>(queues)
+            .left("VHOST", Queue::getVhost)
+            .left("NAME", Queue::getName)
+            .right("READY", stats(QueueStats::getReady))
+            .right("UNACKED", stats(QueueStats::getUnacked));
+    if (queues.stream().anyMatch(queue -> queue.getStats().getDelayed() > 0)) {
+      table = table.right("DELAYED", stats(QueueStats::getDelayed));
+    }
+    return table
         .right("CONSUMERS", stats(QueueStats::getConsumers))
         .right("BYTES", stats(QueueStats::getBytes));
   }
