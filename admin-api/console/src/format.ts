@@ -40,7 +40,7 @@ export const plural = (n: number, one: string, many = one + 's') => `${count(n)}
 export const capitalize = (text: string) => text.charAt(0).toUpperCase() + text.slice(1)
 
 /** Makes a sentence of a node's clause. The key of a setting keeps its spelling at the beginning. */
-export const sentence = (clause: string) => (/^\S+ has no effect/.test(clause) ? clause : capitalize(clause)).replace(/\.?$/, '.')
+export const sentence = (clause: string) => (/^\S+ (has no effect|does not apply)/.test(clause) ? clause : capitalize(clause)).replace(/\.?$/, '.')
 
 // ---- settings of policies and arguments of queues, as lines of KEY = VALUE
 

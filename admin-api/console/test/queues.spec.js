@@ -1,4 +1,4 @@
-import { api, button, expect, field, test } from './fixtures.js'
+import { api, button, dialog, expect, field, submit, test } from './fixtures.js'
 
 const address = (name) => `queues/%2F/${encodeURIComponent(name)}`
 const publish = (name, payload) => api('POST', 'exchanges/%2F/amq.default/publish', { routing_key: name, payload, payload_encoding: 'string', properties: {} })
@@ -150,4 +150,36 @@ test('the list has the problem of each queue, and leaves room for its name', asy
   await button(page, 'Declare').click()
   await expect(page.getByRole('heading', { name: 'plain' })).toBeVisible()
   expect((await api('GET', 'queues/second/plain')).type).toBe('classic')
+})
+
+test('the arguments of a queue change in a dialog, which asks before it removes messages', async ({ page, open, check }) => {
+  await api('PUT', address('resized'), { durable: true, arguments: { 'x-max-length': 5, 'x-expires': 3600000 } })
+  for (const payload of ['a', 'b', 'c']) {
+    await publish('resized', payload)
+  }
+  const stored = () => api('GET', address('resized'))
+  await open(address('resized'))
+  await button(page, 'Change arguments …').click()
+  await field(page, 'Arguments').fill('x-max-priority = 3')
+  await button(page, 'Save').click()
+  await expect(dialog(page)).toContainText('x-max-priority cannot change')
+  await field(page, 'Arguments').fill('x-max-length = 50')
+  await check('queue-change')
+  await submit(page, 'Save')
+  await expect(setting(page, 'max-length', 50)).toBeVisible()
+  await expect(page.getByText('x-expires = 3600000')).toBeVisible()
+  expect((await stored()).arguments).toEqual({ 'x-max-length': 50 })
+
+  await button(page, 'Change arguments …').click()
+  await field(page, 'Arguments').fill('x-max-length = 1')
+  await field(page, 'Accept only the new arguments').check()
+  await button(page, 'Save').click()
+  await expect(dialog(page)).toContainText('This will remove 2 waiting messages from 1 queue.')
+  await expect(dialog(page)).toContainText('can no longer declare the queue')
+  await check('queue-change-impact')
+  await submit(page, 'Save and remove the messages')
+  expect((await stored()).previous_arguments).toBeUndefined()
+  await button(page, 'Undo').click()
+  await expect(page.getByText('2 of 2 messages').first()).toBeVisible()
+  await expect.poll(stored).toMatchObject({ messages: 3, arguments: { 'x-max-length': 50 } })
 })

@@ -7,7 +7,7 @@ import { offerUndo } from './undo'
 /** A policy as it was before a change. */
 type FormerPolicy = Item<'ChangeImpact', 'former_policies'>
 
-/** What a change of policies removes from queues. */
+/** What a change of policies or arguments removes from queues. */
 export type Impact = Schema<'ChangeImpact'>
 
 const MAX_SHOWN = 20
@@ -36,8 +36,9 @@ const entries = async () => (await read(TRASH, {})).entries
  * Makes a change, and offers to undo it if it removes messages. Some of them reach the trash later, so Undo takes the entries that have grown since.
  *
  * @param plan what the user has agreed to
+ * @param back takes back a change that is not one of policies
  */
-export async function makeChange(done: string, plan: Impact | undefined, make: () => Promise<Impact | undefined>) {
+export async function makeChange(done: string, plan: Impact | undefined, make: () => Promise<Impact | undefined>, back?: { done: string; run: () => Promise<unknown> }) {
   const before = isHarmful(plan) ? new Map((await entries()).map((one) => [one.id, one.messages])) : undefined
   const impact = await make()
   if (!isHarmful(impact)) {
@@ -46,14 +47,15 @@ export async function makeChange(done: string, plan: Impact | undefined, make: (
   const isFilled = (entry: Entry) =>
     impact.removals.some((one) => one.entry === entry.id || (before && one.vhost === entry.vhost && one.queue === entry.queue && one.cause === entry.cause && entry.messages > (before.get(entry.id) ?? 0)))
   const run = async () => {
-    // the policies come first, because a queue that still has the limit takes no message back
+    // the limits come first, because a queue that still has one takes no message back
+    await back?.run()
     for (const policy of impact.former_policies) {
       await restorePolicy(policy)
     }
     return (await entries()).filter(isFilled).map((one) => ({ entry: one.id })).reverse()
   }
   const lost = impact.removals.filter((one) => one.obstacle).map((one) => ({ name: one.queue, obstacle: one.obstacle }))
-  offerUndo(`${done} This will ${impact.text}.`, lost, { reversal: { done: 'The policies are as before.', run } })
+  offerUndo(`${done} This will ${impact.text}.`, lost, { reversal: { done: back?.done ?? 'The policies are as before.', run } })
 }
 
 export function Removals({ impact }: { impact: Impact }) {
