@@ -135,6 +135,7 @@ class HttpRightsTest {
           Map.entry("GET /quorate/v1/queues/{vhost}/{queue}/messages", List.of("read")),
           Map.entry("GET /quorate/v1/queues/{vhost}/{queue}/tenants", List.of("read")),
           Map.entry("POST /quorate/v1/queues/{vhost}/{queue}/cancel-delayed", List.of("read")),
+          Map.entry("POST /quorate/v1/queues/{vhost}/{queue}/change", List.of("configure")),
           Map.entry("PUT /queues/{vhost}/{queue}/pause", List.of("configure")),
           Map.entry("PUT /queues/{vhost}/{queue}/resume", List.of("configure")),
           Map.entry("POST /quorate/v1/queues/{vhost}/{queue}/messages/delete", List.of("read")),
@@ -642,6 +643,8 @@ class HttpRightsTest {
       return "";
     } else if (operation.path().contains("super-streams")) {
       return PARTITIONS; // or binding keys, so the page requires neither
+    } else if (operation.path().endsWith("/change")) {
+      return "{\"strict\":true}"; // or arguments
     } else if (operation.path().contains("/messages/")) { // or positions
       return operation.path().endsWith("move")
           ? "{\"all\":true,\"to\":\"thing\"}"

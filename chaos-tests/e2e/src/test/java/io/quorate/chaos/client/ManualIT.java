@@ -63,6 +63,12 @@ class ManualIT {
   }
 
   @Test
+  void aQueueGetsOtherArguments(Cluster cluster) throws IOException {
+    Recipe recipe = Recipe.of("changing-queues", "Change a queue while it is in use");
+    assertThat(shell(recipe.block("sh"), cluster)).endsWith(recipe.block("text") + "\n");
+  }
+
+  @Test
   void tenantsTakeTurns(Cluster cluster) throws IOException {
     runCommands("tenants", cluster);
     runProgram("tenants", PythonClient.require("pika"), cluster);
