@@ -177,6 +177,7 @@ class QueueChangeTest extends ThreeNodeFixture {
     assertThat(quorate.fail(change + "--argument x-expires=5 --remove-argument x-expires"))
         .contains("both set and removed");
     assertThat(quorate.fail(change + "--plan")).contains("nothing to change");
+    assertThat(api.send("POST", route("ruled"), "{}").body()).contains("nothing to change");
     assertThat(quorate.fail("queue change missing --strict")).contains("no queue 'missing'");
     assertThat(api.get("queues/%2F/ruled").get("arguments")).isEqualTo(new JsonObject());
   }

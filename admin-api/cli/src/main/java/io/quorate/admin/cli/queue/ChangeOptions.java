@@ -36,6 +36,12 @@ final class ChangeOptions {
 
   @Mixin private Deletion options = new Deletion();
 
+  boolean isEmpty() {
+    return arguments.table(TypedValues::ofArgument).getFieldsCount() == 0
+        && removed.isEmpty()
+        && !strict;
+  }
+
   void run(RootCommand root, String vhost, String name) {
     ChangeQueueRequest.Builder request =
         ChangeQueueRequest.newBuilder()

@@ -291,6 +291,9 @@ public final class QueueCommand extends CommandGroup {
       @Parameters(paramLabel = "QUEUE", description = "Name of the queue.") String name,
       @Mixin VhostOption vhost,
       @Mixin ChangeOptions change) {
+    if (change.isEmpty()) {
+      throw invalid("nothing to change: expected --argument, --remove-argument or --strict");
+    }
     change.run(root, vhost.name, name);
   }
 
