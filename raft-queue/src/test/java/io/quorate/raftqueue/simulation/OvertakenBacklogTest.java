@@ -142,7 +142,6 @@ class OvertakenBacklogTest extends FloodFixture {
     for (long timeMs = 10; timeMs <= 500; timeMs += 10) {
       shard.setTime(timeMs);
       shard.timeouts().stream().filter(ms -> ms <= 1_001).forEach(shard::endTimeout);
-      shard.run();
       shard.commitOne(true);
       shard.run();
       shard.frontend(1).receive();
