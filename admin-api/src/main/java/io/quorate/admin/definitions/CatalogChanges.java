@@ -1,14 +1,17 @@
 package io.quorate.admin.definitions;
 
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogResult;
 import io.quorate.raftqueue.api.catalog.DefinitionName;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.message.DeleteCondition;
 import io.quorate.raftqueue.api.problems.Slip;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -126,6 +129,11 @@ public final class CatalogChanges {
   /** Makes a change that nobody has typed now, so that its {@link Slips} are not refused. */
   public CompletableFuture<CatalogResult> makeAsItIs(CatalogChange change) {
     return broker.changeCatalog(withConditions(change), caller);
+  }
+
+  /** The leader of the queue checks the condition, and puts the messages into the trash. */
+  CompletableFuture<?> deleteQueue(QueueDefinition queue, DeleteCondition condition) {
+    return VhostOperations.delete(broker, queue, condition, caller);
   }
 
   /**

@@ -1,28 +1,22 @@
 package io.quorate.admin.definitions;
 
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.access.ExclusiveAccess;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
-import io.quorate.raftqueue.api.catalog.CatalogResult;
-import io.quorate.raftqueue.api.catalog.ParameterDefinition;
-import io.quorate.raftqueue.api.catalog.PolicyDefinition;
-import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.message.DeleteCondition;
+import io.quorate.raftqueue.pattern.NamePattern;
 import io.quorate.raftqueue.system.PlainText;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.Writer;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -30,19 +24,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Exports and imports the definitions of a cluster as JSON, in the format of RabbitMQ. Thread-safe.
+ * Exports, imports and applies the definitions of a cluster as JSON, in the format of RabbitMQ.
+ * Thread-safe.
  *
- * <p>An import first applies the whole file to a copy of the catalog. If something is refused
- * there, it changes nothing. It never deletes. Existing queues, exchanges and bindings stay as they
- * are, and the report names those that differ; virtual hosts, users, policies and parameters are
- * replaced.
+ * <p>Each file takes the same way: the {@link DefinitionsReader} reads it, the {@link Planner}
+ * finds the steps, the {@link Trial} tries them on a copy of the catalog, and only then the {@link
+ * StepSender} changes the cluster. An import leaves existing queues and exchanges as they are, and
+ * never deletes. An apply also changes the arguments of queues, and can remove what the file lacks.
  */
 public final class Definitions {
 
   private static final Logger LOG = LoggerFactory.getLogger(Definitions.class);
 
-  /** Changes that an import has in flight. They share the entries of the log. */
-  private static final int MAX_IN_FLIGHT = 1_000;
+  /** Of the differences in the report of an import. */
+  private static final int MAX_REPORTED_BYTES = 128 * 1024;
+
+  private static final DeleteCondition UNUSED_AND_EMPTY = DeleteCondition.of(true, true);
 
   /**
    * How to import a file.
@@ -65,10 +62,6 @@ public final class Definitions {
     /** The import waits for the result. */
     CompletableFuture<?> before(List<CatalogChange> changes);
   }
-
-  /** Kinds whose existing definitions are not replaced. */
-  private static final Set<Definition.Kind> STAY =
-      Set.of(Definition.Kind.EXCHANGES, Definition.Kind.QUEUES, Definition.Kind.BINDINGS);
 
   private final Broker broker;
   private final Bridges bridges;
@@ -156,25 +149,26 @@ public final class Definitions {
       Reader file, Options options, Consumer<Progress> onProgress, Watcher watcher) {
     return broker
         .refreshCatalog()
-        .thenApplyAsync(refreshed -> check(file, options), executor)
-        .thenComposeAsync(
-            plan ->
-                options.isPlan()
-                    ? plan.showTo(watcher).thenApply(seen -> plan.report)
-                    : run(plan, options, onProgress, watcher),
-            executor);
+        .thenApplyAsync(refreshed -> plan(file, options.vhost(), false, null), executor)
+        .thenComposeAsync(plan -> runImport(plan, options, onProgress, watcher), executor);
   }
 
-  private CompletableFuture<ImportReport> run(
+  private CompletableFuture<ImportReport> runImport(
       Plan plan, Options options, Consumer<Progress> onProgress, Watcher watcher) {
-    ImportReport report = plan.report;
+    ImportReport report = plan.report();
+    report.setDifferences(Differences.of(plan.steps(), MAX_REPORTED_BYTES));
+    if (options.isPlan()) {
+      return watcher.before(plan.changes()).thenApply(seen -> report);
+    }
     log(report);
     if (!report.refused().isEmpty() && !(options.skipsRefused() && report.canSkipRefused())) {
       LOG.warn("nothing was imported, since a part of the definitions is refused");
       return CompletableFuture.completedFuture(report);
     }
-    return plan.showTo(watcher)
-        .thenCompose(seen -> apply(plan.changes, 0, onProgress))
+    StepSender sender = new StepSender(changes, bridges, "import", UNUSED_AND_EMPTY, onProgress);
+    return watcher
+        .before(plan.changes())
+        .thenCompose(seen -> sender.send(plan))
         .thenApply(
             done -> {
               report.setApplied();
@@ -193,203 +187,71 @@ public final class Definitions {
   }
 
   /**
-   * A checked file.
+   * Finds and checks the steps that make the cluster equal to a file. Fails as {@link #importFrom}.
    *
-   * @param changes what is to create or replace, in this order
+   * @param vhost as in {@link Options}
+   * @param prune is found in the names of what is removed if the file lacks it; null if nothing is
    */
-  private record Plan(ImportReport report, List<Definition> changes) {
-
-    CompletableFuture<?> showTo(Watcher watcher) {
-      return watcher.before(changes.stream().map(Definition::change).toList());
-    }
-  }
-
-  private Plan check(Reader file, Options options) {
-    requireVhost(options.vhost());
-    ImportReport report = new ImportReport();
-    DefinitionsReader reader = new DefinitionsReader(broker, bridges, options.vhost(), report);
-    List<Definition> definitions;
-    try {
-      definitions = Demotions.putLast(reader.read(file), broker.catalog());
-    } catch (IOException | IllegalArgumentException e) {
-      throw new RefusedException(Reason.COMMAND_INVALID, String.valueOf(e.getMessage()));
-    }
-    Catalog catalog = broker.catalog();
-    List<Catalog.Effect> effects =
-        this.changes.findEffects(definitions.stream().map(Definition::change).toList());
-    TieWarnings ties = new TieWarnings();
-    Omissions omissions = new Omissions(catalog, report, reader, definitions);
-    List<Definition> changes = new ArrayList<>();
-    for (int i = 0; i < effects.size(); i++) {
-      Definition definition = definitions.get(i);
-      Catalog.Effect effect = effects.get(i);
-      boolean exists = exists(catalog, definition.change());
-      String difference = StoredArguments.difference(catalog, definition.change());
-      ties.add(definition, effect.ties());
-      if (bindsExclusiveQueue(catalog, definition.change())) {
-        // no refusal: RabbitMQ exports such bindings
-        report.addWarning(
-            definition.name() + ": the queue is exclusive to a connection; it is left out");
-      } else if (effect.refusal() != null) {
-        addRefusal(report, omissions, definition, effect.refusal(), exists);
-      } else if (difference != null) {
-        report.addDiffering(definition, definition.name() + ": " + difference);
-      } else if (!effect.isChange()
-          || (definition.change() instanceof CatalogChange.PutPolicy put
-              && put.policy().equals(stored(catalog, put.policy())))
-          || ParametersReader.isStored(catalog, definition.change())) {
-        report.addUnchanged(definition);
-      } else {
-        changes.add(definition);
-        if (exists) {
-          report.addChanged(definition);
-        } else {
-          report.addCreated(definition);
-        }
-      }
-    }
-    omissions.checkAgainst(changes);
-    report.setTies(ties.texts());
-    return new Plan(report, changes);
-  }
-
-  private static boolean bindsExclusiveQueue(Catalog catalog, CatalogChange change) {
-    QueueDefinition queue =
-        change instanceof CatalogChange.Bind bind && bind.binding().toQueue()
-            ? catalog.queue(bind.binding().vhost(), bind.binding().destination())
-            : null;
-    return queue != null && ExclusiveAccess.isLocked(queue, null);
-  }
-
-  private static void addRefusal(
-      ImportReport report,
-      Omissions omissions,
-      Definition definition,
-      RefusedException refusal,
-      boolean exists) {
-    String text = String.valueOf(refusal.getMessage());
-    if (!text.contains(definition.name())) {
-      text = definition.name() + ": " + text;
-    }
-    if (exists && STAY.contains(definition.kind())) {
-      report.addDiffering(definition, text);
-    } else if (refusal.reason() == Reason.NOT_FOUND && omissions.explains(definition.change())) {
-      if (omissions.lacksExchange(definition.change())) {
-        report.addOmitted(text + "; it is left out");
-      } else {
-        report.addWarning(text + "; it is left out");
-      }
-    } else {
-      report.addRefused(Definition.withLine(text, definition.line()));
-      omissions.add(definition, exists);
-    }
-  }
-
-  private static boolean exists(Catalog catalog, CatalogChange change) {
-    if (change instanceof CatalogChange.DeclareQueue c) {
-      return catalog.queue(c.vhost(), c.name()) != null;
-    } else if (change instanceof CatalogChange.DeclareExchange c) {
-      return catalog.exchange(c.exchange().vhost(), c.exchange().name()) != null;
-    } else if (change instanceof CatalogChange.PutVhost c) {
-      return catalog.vhost(c.vhost().name()) != null;
-    } else if (change instanceof CatalogChange.PutUser c) {
-      return catalog.user(c.user().name()) != null;
-    } else if (change instanceof CatalogChange.PutParameter c) {
-      return ParametersReader.stored(catalog, c.parameter()) != null;
-    }
-    return change instanceof CatalogChange.PutPolicy c && stored(catalog, c.policy()) != null;
-  }
-
-  private static @Nullable PolicyDefinition stored(Catalog catalog, PolicyDefinition policy) {
-    return catalog.policyNamed(policy.vhost(), policy.name(), policy.operator());
-  }
-
-  // ---- applying
-
-  /** Makes the changes from an index on, one part after the other. */
-  private CompletableFuture<Integer> apply(
-      List<Definition> changes, int from, Consumer<Progress> onProgress) {
-    int next = from;
-    // Parts that end at once are a loop: thousands of nested calls would overflow the stack.
-    while (true) {
-      onProgress.accept(new Progress(next, changes.size()));
-      if (next == changes.size()) {
-        return CompletableFuture.completedFuture(next);
-      }
-      CompletableFuture<Integer> part = applyPart(changes, next);
-      if (!part.isDone() || part.isCompletedExceptionally()) {
-        return part.thenCompose(end -> apply(changes, end, onProgress));
-      }
-      next = part.join();
-    }
+  public CompletableFuture<Plan> planApply(
+      Reader file, @Nullable String vhost, @Nullable String prune) {
+    return broker
+        .refreshCatalog()
+        .thenApplyAsync(
+            refreshed -> plan(file, vhost, true, prune == null ? null : patternOf(prune)),
+            executor);
   }
 
   /**
-   * Sends the changes from an index on that can be in flight together. Definitions refer to those
-   * of earlier kinds.
+   * Makes the steps of a plan that is not refused. After a failure a part may be made, and a new
+   * plan has the rest.
    *
-   * @return the index of the first change that is left
+   * @param isForced whether a queue is removed that has messages or consumers by then
    */
-  private CompletableFuture<Integer> applyPart(List<Definition> changes, int from) {
-    List<CompletableFuture<CatalogResult>> sent = new ArrayList<>();
-    Set<String> withPolicy = new HashSet<>();
-    for (int i = from;
-        i < changes.size()
-            && sent.size() < MAX_IN_FLIGHT
-            && changes.get(i).kind() == changes.get(from).kind();
-        i++) {
-      PolicyDefinition policy = changes.get(i).policy();
-      if (policy != null && !withPolicy.add(policy.vhost())) {
-        break; // a lower policy waits until the higher one is in force
-      }
-      if (i > from && Demotions.isDemotion(changes.get(i), broker.catalog())) {
-        break; // an administrator goes only when its successors are there
-      }
-      sent.add(make(changes.get(i).change()));
-    }
-    return CompletableFuture.allOf(sent.toArray(CompletableFuture[]::new))
-        .handle(
-            (done, failure) -> {
-              if (failure != null) {
-                throw stopped(changes, from, sent);
-              }
-              return from + sent.size();
-            });
+  public CompletableFuture<?> apply(Plan plan, boolean isForced, Consumer<Progress> onProgress) {
+    log(plan.report());
+    DeleteCondition condition = isForced ? DeleteCondition.NONE : UNUSED_AND_EMPTY;
+    return new StepSender(changes, bridges, "apply", condition, onProgress).send(plan);
   }
 
-  /** Whoever has imported a shovel from an exchange may publish to it at once. */
-  private CompletableFuture<CatalogResult> make(CatalogChange change) {
-    CompletableFuture<CatalogResult> made = changes.makeAsItIs(change);
-    if (change instanceof CatalogChange.PutParameter put) {
-      ParameterDefinition one = put.parameter();
-      return made.thenCompose(
-          result ->
-              bridges
-                  .awaitStart(one.vhost(), one.component(), one.name())
-                  .thenApply(started -> result));
+  private static NamePattern patternOf(String prune) {
+    String problem =
+        prune.isEmpty()
+            ? "expected a regular expression, got an empty text"
+            : NamePattern.problem(prune);
+    if (problem != null) {
+      throw new RefusedException(Reason.COMMAND_INVALID, "invalid pattern to prune: " + problem);
     }
-    return made;
+    return NamePattern.of(prune);
   }
 
-  private static RefusedException stopped(
-      List<Definition> changes, int from, List<CompletableFuture<CatalogResult>> sent) {
-    int failed = 0;
-    while (!sent.get(failed).isCompletedExceptionally()) {
-      failed++;
-    }
-    Throwable cause = null;
+  private Plan plan(
+      Reader file, @Nullable String vhost, boolean isApply, @Nullable NamePattern prune) {
+    requireVhost(vhost);
+    ImportReport report = new ImportReport();
+    DefinitionsReader reader = new DefinitionsReader(broker, bridges, vhost, report);
+    List<Definition> wanted;
     try {
-      sent.get(failed).join();
-    } catch (CompletionException e) {
-      cause = e.getCause();
+      wanted = reader.read(file);
+    } catch (IOException | IllegalArgumentException e) {
+      throw new RefusedException(Reason.COMMAND_INVALID, String.valueOf(e.getMessage()));
     }
-    return new RefusedException(
-        cause instanceof RefusedException refused ? refused.reason() : Reason.UNAVAILABLE,
-        "the import stopped after about %d of %d changes, at %s: %s; import the file again"
-            .formatted(
-                from + failed,
-                changes.size(),
-                changes.get(from + failed).name(),
-                cause == null ? "" : cause.getMessage()));
+    Set<String> vhosts = new TreeSet<>();
+    wanted.stream()
+        .filter(one -> one.kind() != Definition.Kind.USERS && !one.key().vhost().isEmpty())
+        .forEach(one -> vhosts.add(one.key().vhost()));
+    if (vhost != null) {
+      vhosts.add(vhost);
+    }
+    // What the reader has refused would look as if the file lacked it.
+    Planner.Goal goal =
+        new Planner.Goal(
+            isApply,
+            prune == null || !report.refused().isEmpty()
+                ? null
+                : key -> vhosts.contains(key.vhost()) && prune.isFoundIn(key.name()));
+    Catalog catalog = broker.catalog();
+    List<Step> steps = Planner.plan(Definition.allOf(catalog, vhosts), wanted, goal);
+    Omissions omissions = new Omissions(catalog, report, reader, wanted);
+    return new Plan(report, new Trial(catalog, report, omissions, goal).run(steps, changes));
   }
 }

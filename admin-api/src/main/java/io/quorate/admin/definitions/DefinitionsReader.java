@@ -18,6 +18,7 @@ import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.InternalQueues;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.RabbitMqPolicies;
@@ -138,21 +139,12 @@ final class DefinitionsReader {
     forLater("parameters", this::readParameter);
     forLater("global_parameters", this::readGlobalParameter);
     definitions.removeIf(this::refuseSlips);
-    vhosts.forEach(
-        (name, changed) ->
-            add(
-                Definition.Kind.VHOSTS,
-                "vhost '" + name + "'",
-                new CatalogChange.PutVhost(changed)));
+    vhosts.values().forEach(changed -> add(new CatalogChange.PutVhost(changed)));
     UsersReader users = new UsersReader(broker.catalog(), report, version, this::judge);
     forLater("users", users::readUser);
     forLater("permissions", users::readPermissions);
     forLater("topic_permissions", users::readTopicPermissions);
-    users
-        .changed()
-        .forEach(
-            (name, user) ->
-                add(Definition.Kind.USERS, "user '" + name + "'", new CatalogChange.PutUser(user)));
+    users.changed().values().forEach(user -> add(new CatalogChange.PutUser(user)));
     if (isOfOneVhost) {
       throw new IllegalArgumentException(
           "the file is of a single virtual host: expected the name of the one to import it to");
@@ -164,7 +156,7 @@ final class DefinitionsReader {
     if (isExport() && !product.equals(DefinitionsWriter.PRODUCT)) {
       narrowPolicies();
     }
-    definitions.replaceAll(this::withClassicType);
+    definitions.replaceAll(this::withType);
     definitions.sort(Definition.ORDER); // stable
     return definitions;
   }
@@ -315,8 +307,8 @@ final class DefinitionsReader {
     return vhost == null ? item.text("vhost") : vhost;
   }
 
-  private void add(Definition.Kind kind, String name, CatalogChange change) {
-    Definition definition = new Definition(kind, name, change, line);
+  private void add(CatalogChange change) {
+    Definition definition = Definition.of(change, line);
     definitions.add(definition);
     leftOut.remove(definition.declared());
   }
@@ -386,10 +378,7 @@ final class DefinitionsReader {
   }
 
   private void addParameter(ParameterDefinition parameter) {
-    add(
-        Definition.Kind.PARAMETERS,
-        parameter.toString(),
-        new CatalogChange.PutParameter(parameter));
+    add(        new CatalogChange.PutParameter(parameter));
   }
 
   private void readGlobalParameter(JsonItem item) {
@@ -415,8 +404,6 @@ final class DefinitionsReader {
 
   private void readPolicy(JsonItem item, String name, boolean isOperator, String in) {
     add(
-        Definition.Kind.POLICIES,
-        PolicyItem.describe(in, name, isOperator),
         new CatalogChange.PutPolicy(
             new PolicyItem(item, report::addWarning).toPolicy(in, name, isOperator)));
   }
@@ -434,10 +421,8 @@ final class DefinitionsReader {
         continue;
       }
       all.remove();
-      for (PolicyDefinition one : narrowed) {
-        String name = PolicyItem.describe(one.vhost(), one.name(), one.operator());
-        all.add(new Definition(read.kind(), name, new CatalogChange.PutPolicy(one), read.line()));
-      }
+      narrowed.forEach(
+          one -> all.add(Definition.of(new CatalogChange.PutPolicy(one), read.line())));
       report.addWarning(
           "%s gets the apply-to '%s', because RabbitMQ applies it to no queue whose type lacks one of its keys"
               .formatted(read.name(), narrowed.get(0).appliesTo()));
@@ -470,7 +455,7 @@ final class DefinitionsReader {
     } else if (InternalQueues.isOwnExchange(exchange)) {
       report.addWarning(text + INTERNAL);
     } else {
-      add(Definition.Kind.EXCHANGES, text, new CatalogChange.DeclareExchange(exchange));
+      add(new CatalogChange.DeclareExchange(exchange));
     }
   }
 
@@ -494,28 +479,30 @@ final class DefinitionsReader {
     }
     NewQueue declared =
         new NewQueue(name, queue.durable(), false, queue.autoDelete(), queue.arguments());
-    add(Definition.Kind.QUEUES, text, new QueueDeclarations(broker).place(in, declared, null));
+    add(new QueueDeclarations(broker).place(in, declared, null));
   }
 
   /**
    * Without a type, a declaration takes that of the existing queue, or the default type of its
    * virtual host, which is known only after the whole file.
    */
-  private Definition withClassicType(Definition definition) {
+  private Definition withType(Definition definition) {
     if (!(definition.change() instanceof CatalogChange.DeclareQueue c)) {
       return definition;
     }
     QueueItem classic = classicQueues.get(List.of(c.vhost(), c.name()));
-    if (classic == null) {
+    QueueDefinition existing = broker.catalog().queue(c.vhost(), c.name());
+    String defaultType = broker.defaultQueueType(known(c.vhost()));
+    Map<String, Object> typed;
+    if (classic != null) {
+      typed = classic.newArguments(existing == null ? defaultType : existing.type());
+    } else if (existing != null && defaultType != null) {
+      typed = new LinkedHashMap<>(c.arguments());
+      typed.putIfAbsent(QueueArgument.TYPE.label(), existing.type());
+    } else {
       return definition;
     }
-    QueueDefinition existing = broker.catalog().queue(c.vhost(), c.name());
-    Map<String, Object> typed =
-        classic.newArguments(
-            existing == null ? broker.defaultQueueType(known(c.vhost())) : existing.type());
-    return new Definition(
-        definition.kind(),
-        definition.name(),
+    return Definition.of(
         new CatalogChange.DeclareQueue(
             c.vhost(), c.name(), c.durable(), false, c.autoDelete(), null, c.shard(), typed),
         definition.line());
@@ -539,10 +526,6 @@ final class DefinitionsReader {
     if (source.isEmpty()) {
       return; // the default exchange has a binding to each queue
     }
-    add(
-        Definition.Kind.BINDINGS,
-        "binding of %s '%s' to exchange '%s' in vhost '%s'"
-            .formatted(toQueue ? "queue" : "exchange", destination, source, in),
-        new BindingDefinition(in, source, toQueue, destination, key, arguments).toBind());
+    add(new BindingDefinition(in, source, toQueue, destination, key, arguments).toBind());
   }
 }

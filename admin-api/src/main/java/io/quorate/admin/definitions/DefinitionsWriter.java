@@ -23,16 +23,17 @@ import java.io.IOException;
 import java.io.Writer;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.LinkedHashMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the catalog as RabbitMQ exports its definitions, one definition after the other. */
+/**
+ * Writes the catalog as RabbitMQ exports its definitions, one definition after the other. All lists
+ * and tables are sorted by names, so that the text does not depend on the order of declarations.
+ */
 final class DefinitionsWriter {
 
   static final String PRODUCT = "Quorate";
@@ -40,13 +41,12 @@ final class DefinitionsWriter {
   /** Names of exchanges and queues that clients cannot declare. */
   private static final String RESERVED = "amq.";
 
-  /**
-   * The keys of a parameter whose texts are only names and modes. Any other can hold a password or
-   * a token.
-   */
-  private static final Pattern OPEN_KEY =
-      Pattern.compile(
-          "(src-|dest-)?(queue|exchange|exchange-key|protocol|delete-after)|ack-mode|upstream");
+  private static final Comparator<BindingDefinition> BINDINGS =
+      Comparator.comparing(BindingDefinition::source)
+          .thenComparing(BindingDefinition::destination)
+          .thenComparing(BindingDefinition::toQueue)
+          .thenComparing(BindingDefinition::routingKey)
+          .thenComparing(binding -> JsonValues.sorted(binding.arguments()).toString());
 
   private static final TypeAdapter<JsonElement> TREES = new Gson().getAdapter(JsonElement.class);
 
@@ -108,7 +108,7 @@ final class DefinitionsWriter {
     out.endArray();
     out.name("bindings").beginArray();
     for (VhostDefinition one : vhosts) {
-      for (BindingDefinition binding : catalog.bindings(one.name())) {
+      for (BindingDefinition binding : catalog.bindings(one.name()).stream().sorted(BINDINGS).toList()) {
         if (isExported(binding)) {
           write(binding);
         }
@@ -141,7 +141,7 @@ final class DefinitionsWriter {
       out.beginObject().name("name").value(user.name());
       writePassword(user.name(), hasSecrets ? user.password() : null);
       writeField("tags", new TreeSet<>(user.tags()));
-      writeField("limits", new TreeMap<>(user.limits()));
+      writeField("limits", user.limits());
       out.endObject();
     }
     out.endArray();
@@ -161,7 +161,7 @@ final class DefinitionsWriter {
         out.name(DefinitionsReader.PROTECTED).value(true);
       }
       out.endObject();
-      writeField("limits", new TreeMap<>(one.limits()));
+      writeField("limits", one.limits());
       if (one.retryCounts() != RetryCounts.ALL) {
         out.name(VhostItem.RETRY_COUNTS).value(one.retryCounts().label());
       }
@@ -230,11 +230,11 @@ final class DefinitionsWriter {
         out.beginObject();
         writeVhost(one.name());
         out.name("component").value(DefinitionsReader.VHOST_LIMITS).name("name").value("limits");
-        writeField("value", new TreeMap<>(one.limits()));
+        writeField("value", one.limits());
         out.endObject();
       }
     }
-    for (PolicyDefinition policy : catalog.policies()) {
+    for (PolicyDefinition policy : policies()) {
       if (policy.operator() && isChosen(policy.vhost())) {
         out.beginObject();
         writeVhost(policy.vhost());
@@ -268,27 +268,19 @@ final class DefinitionsWriter {
     out.endObject();
   }
 
-  private @Nullable Object shown(@Nullable Object value) {
-    if (hasSecrets || value instanceof Number || value instanceof Boolean) {
-      return value;
-    }
-    if (!(value instanceof Map<?, ?> table)) {
-      return "(hidden)";
-    }
-    Map<Object, @Nullable Object> open = new LinkedHashMap<>();
-    table.forEach(
-        (key, inner) ->
-            open.put(
-                key,
-                inner instanceof String && OPEN_KEY.matcher(String.valueOf(key)).matches()
-                    ? inner
-                    : shown(inner)));
-    return open;
+  private JsonElement shown(Object value) {
+    return hasSecrets ? Json.of(value) : JsonValues.withoutSecrets("", Json.of(value));
+  }
+
+  private List<PolicyDefinition> policies() {
+    return catalog.policies().stream()
+        .sorted(Comparator.comparing(PolicyDefinition::vhost).thenComparing(PolicyDefinition::name))
+        .toList();
   }
 
   private void writePolicies() throws IOException {
     out.name("policies").beginArray();
-    for (PolicyDefinition policy : catalog.policies()) {
+    for (PolicyDefinition policy : policies()) {
       if (!policy.operator() && isChosen(policy.vhost())) {
         out.beginObject();
         writeVhost(policy.vhost());
@@ -310,7 +302,9 @@ final class DefinitionsWriter {
 
   private void writeQueues() throws IOException {
     out.name("queues").beginArray();
-    for (QueueDefinition queue : catalog.queues()) {
+    List<QueueDefinition> queues = new ArrayList<>(catalog.queues());
+    queues.sort(Comparator.comparing(QueueDefinition::vhost).thenComparing(QueueDefinition::name));
+    for (QueueDefinition queue : queues) {
       if (isChosen(queue.vhost()) && isExported(queue)) {
         out.beginObject();
         writeVhost(queue.vhost());
@@ -369,8 +363,7 @@ final class DefinitionsWriter {
   }
 
   private void writeField(String name, @Nullable Object value) throws IOException {
-    out.name(name);
-    writeValue(value);
+    TREES.write(out.name(name), JsonValues.sorted(value));
   }
 
   private void writeValue(@Nullable Object value) throws IOException {

@@ -1,5 +1,6 @@
 package io.quorate.admin.definitions;
 
+import io.quorate.admin.v1.DefinitionDifference;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -56,6 +57,7 @@ public final class ImportReport {
   private final Texts warnings = new Texts();
   private final Texts needed = new Texts();
   private List<String> ties = List.of();
+  private Differences differences = Differences.NONE;
   private boolean applied;
 
   ImportReport() {
@@ -66,13 +68,15 @@ public final class ImportReport {
     }
   }
 
-  void addCreated(Definition definition) {
-    counts.merge(definition.kind(), new Counts(1, 0, 0, 0), Counts::plus);
-  }
-
-  void addChanged(Definition definition) {
-    counts.merge(definition.kind(), new Counts(0, 1, 0, 0), Counts::plus);
-    changed.add(definition.name());
+  /** An import removes nothing, so its counts have no removals. */
+  void addMade(Step step) {
+    Definition definition = step.definition();
+    if (step.action() == Step.Action.ADD) {
+      counts.merge(definition.kind(), new Counts(1, 0, 0, 0), Counts::plus);
+    } else if (step.action() == Step.Action.CHANGE) {
+      counts.merge(definition.kind(), new Counts(0, 1, 0, 0), Counts::plus);
+      changed.add(definition.name());
+    }
   }
 
   void addUnchanged(Definition definition) {
@@ -114,6 +118,10 @@ public final class ImportReport {
     ties = texts;
   }
 
+  void setDifferences(Differences found) {
+    differences = found;
+  }
+
   void setApplied() {
     applied = true;
   }
@@ -133,6 +141,30 @@ public final class ImportReport {
   /** Names of the existing definitions that are replaced. */
   public List<String> changed() {
     return changed.all();
+  }
+
+  /** The old and new values of what is created, is replaced or stays different. */
+  public List<DefinitionDifference> differences() {
+    return differences.listed();
+  }
+
+  /** How many further {@link #differences} there are. */
+  public int omittedDifferences() {
+    return differences.omitted();
+  }
+
+  /** All that keeps the cluster from becoming equal to the file. */
+  List<String> obstacles() {
+    List<String> all = refused.all();
+    all.addAll(omitted.all());
+    return all;
+  }
+
+  /** The warnings that are no {@link #obstacles}. */
+  List<String> notes() {
+    List<String> all = new ArrayList<>(ties);
+    all.addAll(warnings.all());
+    return all;
   }
 
   /** What Quorate cannot have, and why; then which of these parts the rest needs. */

@@ -182,7 +182,7 @@ public record JsonItem(JsonObject json) {
     return typed;
   }
 
-  private static @Nullable Object value(JsonElement json) {
+  static @Nullable Object value(JsonElement json) {
     if (json instanceof JsonObject object) {
       return new JsonItem(object).table();
     } else if (json instanceof JsonArray array) {

@@ -21,12 +21,6 @@ import java.util.TreeSet;
  */
 final class Omissions {
 
-  /**
-   * Arguments and keys of policies that name the exchange for messages that have no other place.
-   */
-  private static final List<String> FALLBACKS =
-      List.of("x-dead-letter-exchange", "dead-letter-exchange", PolicyDefinition.ALTERNATE);
-
   private final Catalog catalog;
   private final ImportReport report;
   private final Set<Resource> resources;
@@ -78,8 +72,8 @@ final class Omissions {
     BindingDefinition binding = change instanceof CatalogChange.Bind c ? c.binding() : null;
     return binding != null
         && (isExport
-            || isLeftOut(new Resource(binding.vhost(), false, binding.source()))
-            || isLeftOut(new Resource(binding.vhost(), binding.toQueue(), binding.destination())));
+            || isLeftOut(Resource.sourceOf(binding))
+            || isLeftOut(Resource.destinationOf(binding)));
   }
 
   /**
@@ -89,9 +83,9 @@ final class Omissions {
   boolean lacksExchange(CatalogChange change) {
     BindingDefinition binding = change instanceof CatalogChange.Bind c ? c.binding() : null;
     return binding != null
-        && (isUnknown(new Resource(binding.vhost(), false, binding.source()))
+        && (isUnknown(Resource.sourceOf(binding))
             || (!binding.toQueue()
-                && isUnknown(new Resource(binding.vhost(), false, binding.destination()))));
+                && isUnknown(Resource.destinationOf(binding))));
   }
 
   private boolean isUnknown(Resource exchange) {
@@ -117,15 +111,11 @@ final class Omissions {
     Map<Rivals, NavigableSet<PolicyDefinition>> others = new HashMap<>();
     catalog.policies().forEach(policy -> rivalsOf(policy, others).add(policy));
     for (Definition definition : imported) {
-      CatalogChange change = definition.change();
-      if (change instanceof CatalogChange.PutPolicy c) {
-        rivalsOf(c.policy(), others).add(c.policy());
-        checkFallbacks(definition, c.policy().vhost(), c.policy().settings());
-      } else if (change instanceof CatalogChange.DeclareQueue c) {
-        checkFallbacks(definition, c.vhost(), c.arguments());
-      } else if (change instanceof CatalogChange.DeclareExchange c) {
-        checkFallbacks(definition, c.exchange().vhost(), c.exchange().arguments());
+      PolicyDefinition policy = definition.policy();
+      if (policy != null) {
+        rivalsOf(policy, others).add(policy);
       }
+      definition.fallbacks().forEach((key, exchange) -> checkFallback(definition, key, exchange));
     }
     for (Definition definition : policies) {
       PolicyDefinition policy = Objects.requireNonNull(definition.policy());
@@ -148,21 +138,16 @@ final class Omissions {
         rivals -> new TreeSet<>(PolicyDefinition.ORDER));
   }
 
-  private void checkFallbacks(Definition definition, String vhost, Map<String, Object> settings) {
-    for (String key : FALLBACKS) {
-      if (!(settings.get(key) instanceof String exchange) || exchange.isEmpty()) {
-        continue;
-      }
-      Resource fallback = new Resource(vhost, false, exchange);
-      if (resources.contains(fallback) && catalog.exchange(vhost, exchange) == null) {
-        report.addNeeded(
-            "exchange '%s' cannot be left out: it is the %s of %s"
-                .formatted(exchange, key, definition.name()));
-      } else if (isExport && isUnknown(fallback) && reportedAsLacking.add(fallback)) {
-        report.addWarning(
-            "the file lacks exchange '%s', which is the %s of %s; some releases of RabbitMQ leave internal exchanges out of their exports"
-                .formatted(exchange, key, definition.name()));
-      }
+  private void checkFallback(Definition definition, String key, Resource exchange) {
+    if (resources.contains(exchange)
+        && catalog.exchange(exchange.vhost(), exchange.name()) == null) {
+      report.addNeeded(
+          "exchange '%s' cannot be left out: it is the %s of %s"
+              .formatted(exchange.name(), key, definition.name()));
+    } else if (isExport && isUnknown(exchange) && reportedAsLacking.add(exchange)) {
+      report.addWarning(
+          "the file lacks exchange '%s', which is the %s of %s; some releases of RabbitMQ leave internal exchanges out of their exports"
+              .formatted(exchange.name(), key, definition.name()));
     }
   }
 }

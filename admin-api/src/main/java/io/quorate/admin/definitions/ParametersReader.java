@@ -2,7 +2,6 @@ package io.quorate.admin.definitions;
 
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.catalog.Catalog;
-import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.Map;
@@ -59,14 +58,5 @@ record ParametersReader(Catalog catalog, Bridges bridges, ImportReport report) {
   /** The parameter of the same name; null without one. */
   static @Nullable ParameterDefinition stored(Catalog catalog, ParameterDefinition other) {
     return catalog.parameter(other.vhost(), other.component(), other.name());
-  }
-
-  /** Whether a change puts a parameter that the catalog has in just this form. */
-  static boolean isStored(Catalog catalog, CatalogChange change) {
-    if (!(change instanceof CatalogChange.PutParameter put)) {
-      return false;
-    }
-    ParameterDefinition stored = stored(catalog, put.parameter());
-    return stored != null && stored.equals(put.parameter().withRevision(stored.revision()));
   }
 }

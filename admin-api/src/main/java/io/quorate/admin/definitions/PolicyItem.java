@@ -39,7 +39,7 @@ public record PolicyItem(JsonItem item, Consumer<String> warnings) {
         vhost, name, isOperator, item.text("pattern"), appliesTo, priority, settings);
   }
 
-  static String describe(String vhost, String name, boolean isOperator) {
+  private static String describe(String vhost, String name, boolean isOperator) {
     return "%s '%s' in vhost '%s'"
         .formatted(isOperator ? "operator policy" : "policy", name, vhost);
   }

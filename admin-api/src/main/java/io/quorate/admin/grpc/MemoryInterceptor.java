@@ -23,17 +23,23 @@ import java.util.concurrent.atomic.AtomicLong;
  * @param uploads bounds these calls, since each holds a window of bytes while it waits
  */
 record MemoryInterceptor(Services services, Semaphore uploads) implements ServerInterceptor {
-  private static final String IMPORT = "ImportDefinitions";
-  private static final Set<String> LARGE_REQUESTS =
-      Set.of("PublishMessage", "GetTransformedMessage", "RestoreQueue", "RestoreMessages", IMPORT);
+  private static final Set<String> WITH_FILE =
+      Set.of("ImportDefinitions", "DiffDefinitions", "ApplyDefinitions");
+  private static final Set<String> WITH_MESSAGES =
+      Set.of("PublishMessage", "GetTransformedMessage", "RestoreQueue", "RestoreMessages");
+
+  private static boolean isAmong(Set<String> methods, ServerCall<?, ?> call) {
+    return methods.contains(String.valueOf(call.getMethodDescriptor().getBareMethodName()));
+  }
+
+  private static boolean hasLargeRequest(ServerCall<?, ?> call) {
+    return isAmong(WITH_FILE, call) || isAmong(WITH_MESSAGES, call);
+  }
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    int permits =
-        LARGE_REQUESTS.contains(String.valueOf(call.getMethodDescriptor().getBareMethodName()))
-            ? 1
-            : 0;
+    int permits = hasLargeRequest(call) ? 1 : 0;
     if (!uploads.tryAcquire(permits)) {
       call.close(Replies.tooManyCalls(services.settings()), new Metadata());
       return new ServerCall.Listener<>() {};
@@ -82,7 +88,7 @@ record MemoryInterceptor(Services services, Semaphore uploads) implements Server
       this.memory =
           new CallMemory(
               services.broker().memory(),
-              IMPORT.equals(call.getMethodDescriptor().getBareMethodName()));
+              isAmong(WITH_FILE, call));
       this.maxRequestBytes = services.settings().get(AdminSettings.REQUEST_BYTES);
     }
 
@@ -90,7 +96,7 @@ record MemoryInterceptor(Services services, Semaphore uploads) implements Server
     @Override
     public void request(int parts) {
       if (isReceived
-          || !LARGE_REQUESTS.contains(String.valueOf(getMethodDescriptor().getBareMethodName()))) {
+          || !hasLargeRequest(this)) {
         super.request(parts);
         return;
       }

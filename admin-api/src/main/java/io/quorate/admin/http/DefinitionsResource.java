@@ -6,8 +6,11 @@ import io.quorate.admin.http.Endpoint.Schema;
 import io.quorate.admin.service.CallMemory;
 import io.quorate.admin.service.Operation;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.service.impact.DefinitionsChange;
 import io.quorate.admin.service.impact.PolicyImpact;
 import io.quorate.admin.v1.ChangeImpact;
+import io.quorate.admin.v1.DefinitionDifference;
+import io.quorate.admin.v1.DefinitionsDiff;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
@@ -17,7 +20,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Export and import of definitions, in RabbitMQ's format. */
+/** Export, import, diff and apply of definitions, in RabbitMQ's format. */
 record DefinitionsResource(Services services) implements Routes.Resource {
 
   /** A file is written as a stream, so it has no record. */
@@ -58,7 +61,9 @@ record DefinitionsResource(Services services) implements Routes.Resource {
       boolean canSkipRefused,
       List<String> warnings,
       List<String> omitted,
-      @Nullable ChangeImpact impact) {}
+      @Nullable ChangeImpact impact,
+      List<DefinitionDifference> differences,
+      int omittedDifferences) {}
 
   /** Older scripts use it, and RabbitMQ still serves it. */
   private static final String FORMER_PATH = "/all-configuration";
@@ -81,6 +86,45 @@ record DefinitionsResource(Services services) implements Routes.Resource {
         .object(file, this::export);
     addImport(routes, FORMER_PATH, "imports definitions");
     addImport(routes, one, "imports into a virtual host");
+    withFile(routes, "diff", Operation.DIFF_DEFINITIONS, "what an apply of the file would do")
+        .oneLater(DefinitionsDiff.class, call -> compare(call, true));
+    withFile(routes, "apply", Operation.APPLY_DEFINITIONS, "makes the cluster equal to the file")
+        .oneLater(
+            DefinitionsDiff.class,
+            call -> compare(call, false).thenApply(DefinitionsResource::requireApplied));
+  }
+
+  private static Routes.Route withFile(
+      Routes routes, String verb, Operation operation, String summary) {
+    return routes
+        .post(
+            "/quorate/v1/definitions/" + verb,
+            operation,
+            summary + "; prune removes what it lacks, with a pattern only where that is found")
+        .query("vhost string", "prune boolean", "pattern string", "force boolean")
+        .body(optionalFields());
+  }
+
+  private static String[] optionalFields() {
+    return FIELDS.stream().map(field -> field.replace("?", "") + "?").toArray(String[]::new);
+  }
+
+  private CompletableFuture<DefinitionsDiff> compare(Call call, boolean isOnlyDiff) {
+    if (call.query().containsKey("pattern") && !call.flag("prune")) {
+      throw HttpError.badRequest("the parameter 'pattern' has no effect: expected prune=true too");
+    }
+    String prune = call.flag("prune") ? call.query().getOrDefault("pattern", ".*") : null;
+    return new DefinitionsChange(
+            services, call.user(), call.query().get("vhost"), prune, call.flag("force"), isOnlyDiff)
+        .run(call.text(), progress -> {});
+  }
+
+  private static DefinitionsDiff requireApplied(DefinitionsDiff diff) {
+    if (!diff.getApplied()) {
+      throw HttpError.badRequest(
+          "nothing has changed; refused: " + String.join("; ", diff.getRefusedList()));
+    }
+    return diff;
   }
 
   private void addImport(Routes routes, String path, String summary) {
@@ -90,7 +134,7 @@ record DefinitionsResource(Services services) implements Routes.Resource {
             Operation.IMPORT_DEFINITIONS,
             summary + "; with dry_run only says what would happen")
         .query("dry_run boolean", "skip_refused boolean", TrashResource.OFFER_UNDO)
-        .body(FIELDS.stream().map(field -> field.replace("?", "") + "?").toArray(String[]::new))
+        .body(optionalFields())
         .reply(Map.of(204, Schema.NONE, 200, Schema.of(ImportReportView.class)), this::put);
   }
 
@@ -152,7 +196,9 @@ record DefinitionsResource(Services services) implements Routes.Resource {
         report.canSkipRefused(),
         report.warnings(),
         report.omitted(),
-        impact);
+        impact,
+        report.differences(),
+        report.omittedDifferences());
   }
 
   private static Reply applied(Call call, ImportReport report) {

@@ -188,7 +188,11 @@ public final class Quorate extends RootCommand implements Runnable {
     Quorate root = new Quorate(environment, terminal);
     CommandLine line = new CommandLine(root);
     addCommands(line, List.of(args));
-    line.setOut(new Screen(out, terminal.isPresent() ? terminal.size().columns() : 0))
+    boolean hasColours =
+        terminal.isPresent()
+            && environment.getOrDefault("NO_COLOR", "").isEmpty()
+            && !"dumb".equals(environment.get("TERM"));
+    line.setOut(new Screen(out, terminal.isPresent() ? terminal.size().columns() : 0, hasColours))
         .setErr(err)
         .setExecutionStrategy(new Watch(root, terminal, out))
         .setExpandAtFiles(false)

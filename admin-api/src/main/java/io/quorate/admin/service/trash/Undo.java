@@ -122,7 +122,7 @@ public final class Undo {
                                 : of(trash.definitions().ofQueue(queue.ref().id()))));
   }
 
-  private static UndoOffer of(@Nullable DefinitionEntry entry) {
+  static UndoOffer of(@Nullable DefinitionEntry entry) {
     return entry == null ? NEEDLESS : UndoOffer.newBuilder().setEntry(entry.id()).build();
   }
 
@@ -151,7 +151,7 @@ public final class Undo {
         .orElse(null);
   }
 
-  private static UndoOffer of(Trash trash, TrashEntry entry) {
+  static UndoOffer of(Trash trash, TrashEntry entry) {
     String obstacle = whyLost(trash, List.of(entry));
     return obstacle == null
         ? UndoOffer.newBuilder().setEntry(entry.id().toString()).build()

@@ -5,20 +5,19 @@ import io.grpc.Channel;
 import io.grpc.stub.BlockingClientCall;
 import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.client.AdminException;
-import io.quorate.admin.cli.client.ExitCodes;
-import io.quorate.admin.cli.client.Uploads;
 import io.quorate.admin.cli.command.CommandGroup;
 import io.quorate.admin.cli.command.Deletion;
 import io.quorate.admin.cli.command.ImpactLines;
 import io.quorate.admin.cli.command.PrivateFile;
 import io.quorate.admin.cli.text.Table;
+import io.quorate.admin.cli.text.Words;
+import io.quorate.admin.v1.ApplyDefinitionsRequest;
+import io.quorate.admin.v1.DefinitionsDiff;
 import io.quorate.admin.v1.DefinitionsServiceGrpc;
 import io.quorate.admin.v1.ExportDefinitionsRequest;
 import io.quorate.admin.v1.ExportDefinitionsResponse;
 import io.quorate.admin.v1.ImportCounts;
 import io.quorate.admin.v1.ImportDefinitionsRequest;
-import io.quorate.admin.v1.ImportDefinitionsResponse;
-import io.quorate.admin.v1.ImportProgress;
 import io.quorate.admin.v1.ImportReport;
 import io.quorate.raftqueue.system.PlainText;
 import io.quorate.raftqueue.system.TextFile;
@@ -27,7 +26,7 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -43,11 +42,11 @@ import picocli.CommandLine.Parameters;
     })
 public final class DefinitionsCommand extends CommandGroup {
 
-  /** The node sends something every 5 s. */
-  private static final long STALL_MS = 30_000;
-
   private static final String VHOST =
       "Only the exchanges, queues, bindings, policies and limits of this virtual host.";
+
+  private static final String FILE = "JSON in the format of RabbitMQ.";
+  private static final String OF_ONE_VHOST = "Needed for a file of a single virtual host.";
 
   // ---- export
 
@@ -55,6 +54,7 @@ public final class DefinitionsCommand extends CommandGroup {
       name = "export",
       description = {
         "Write the definitions to a file that only you can read, since it has password hashes.",
+        "It is sorted, so the same definitions always give the same text.",
         "RabbitMQ can import it, except for the passwords of the users that the command names."
       })
   void export(
@@ -96,7 +96,7 @@ public final class DefinitionsCommand extends CommandGroup {
     ExportDefinitionsResponse part = AdminClient.read(call, ms);
     while (part != null) {
       whole.setData(whole.getData().concat(part.getData())).addAllWarnings(part.getWarningsList());
-      part = AdminClient.read(call, STALL_MS);
+      part = AdminClient.read(call, DefinitionsFile.STALL_MS);
     }
     return whole.build();
   }
@@ -118,11 +118,11 @@ public final class DefinitionsCommand extends CommandGroup {
         "  quorate definitions import rabbitmq.json --skip-refused"
       })
   void read(
-      @Parameters(paramLabel = "FILE", description = "JSON in the format of RabbitMQ.") Path file,
+      @Parameters(paramLabel = "FILE", description = FILE) Path path,
       @Option(
               names = "--vhost",
               paramLabel = "NAME",
-              description = {VHOST, "Needed for a file of a single virtual host."})
+              description = {VHOST, OF_ONE_VHOST})
           @Nullable String vhost,
       @Mixin Deletion change,
       @Option(
@@ -130,12 +130,7 @@ public final class DefinitionsCommand extends CommandGroup {
               description =
                   "Leave out what is refused, unless the rest would then mean something else. Exit with 0 although parts are not imported.")
           boolean skipRefused) {
-    ByteString content;
-    try {
-      content = ByteString.copyFrom(TextFile.readBytes(file));
-    } catch (TextFile.UnreadableException e) {
-      throw AdminException.failed("cannot read the definitions: " + e.getMessage());
-    }
+    DefinitionsFile file = DefinitionsFile.read(path, spec.commandLine().getErr());
     ImportDefinitionsRequest.Builder options =
         ImportDefinitionsRequest.newBuilder().setSkipRefused(skipRefused);
     if (vhost != null) {
@@ -144,17 +139,21 @@ public final class DefinitionsCommand extends CommandGroup {
     ImportReport report;
     try (AdminClient client = root.connect()) {
       if (root.wouldAsk(change)) {
-        ImportReport plan = upload(client, file, content, options.setPlan(true).build());
+        ImportReport plan = file.importInto(client, options.setPlan(true).build());
         if (plan.getRefusedCount() == 0 || skipRefused) {
           ImpactLines.confirm(root, change, plan.getImpact());
         }
       }
-      report = upload(client, file, content, options.setPlan(change.plan).build());
+      report = file.importInto(client, options.setPlan(change.plan).build());
       ImpactLines.warnIfRepeated(root, change, client);
     }
     root.print(
         report,
         out -> {
+          if (change.plan && report.getDifferencesCount() > 0) {
+            DiffText.print(report.getDifferencesList(), report.getOmittedDifferences(), out);
+            out.println();
+          }
           print(report, out);
           ImpactLines.print(report.getImpact(), !report.getApplied(), out);
         });
@@ -171,49 +170,140 @@ public final class DefinitionsCommand extends CommandGroup {
     }
   }
 
-  private ImportReport upload(
-      AdminClient client, Path file, ByteString content, ImportDefinitionsRequest options) {
-    try {
-      return client.stream(
-          (channel, ms) -> send(channel, ms, content, options, spec.commandLine().getErr()));
-    } catch (AdminException e) {
-      throw e.exitCode() == ExitCodes.FAILED ? AdminException.failed(file + ": " + e.text()) : e;
+  // ---- diff and apply
+
+  /** The file of a diff or an apply, and how close the cluster has to come to it. */
+  static final class Target {
+
+    @Parameters(paramLabel = "FILE", description = FILE)
+    @SuppressWarnings("NullAway.Init")
+    private Path path;
+
+    @Option(
+        names = "--vhost",
+        paramLabel = "NAME",
+        description = {VHOST, OF_ONE_VHOST})
+    private @Nullable String vhost;
+
+    @Option(
+        names = "--prune",
+        paramLabel = "PATTERN",
+        arity = "0..1",
+        fallbackValue = ".*",
+        description =
+            "Remove the queues, exchanges, bindings and policies that the file lacks, in its virtual"
+                + " hosts. With a regular expression, only those in whose names it is found.")
+    private @Nullable String prune;
+
+    @Option(names = "--force", description = "Also prune queues that have messages or consumers.")
+    private boolean isForced;
+
+    ApplyDefinitionsRequest toRequest() {
+      ApplyDefinitionsRequest.Builder request =
+          ApplyDefinitionsRequest.newBuilder().setForce(isForced);
+      Optional.ofNullable(vhost).ifPresent(request::setVhost);
+      Optional.ofNullable(prune).ifPresent(request::setPrune);
+      return request.build();
     }
   }
 
-  /**
-   * @param err gets the progress, since scripts read the report from the standard output
-   */
-  static ImportReport send(
-      Channel channel,
-      long ms,
-      ByteString file,
-      ImportDefinitionsRequest options,
-      PrintWriter err) {
-    BlockingClientCall<ImportDefinitionsRequest, ImportDefinitionsResponse> call =
-        DefinitionsServiceGrpc.newBlockingV2Stub(channel).importDefinitions();
-    ImportDefinitionsResponse response = AdminClient.read(call, ms); // the node serves this call
-    Uploads.send(
-        call, file, piece -> ImportDefinitionsRequest.newBuilder().setData(piece).build(), options);
-    while (response != null && !response.hasReport()) {
-      if (response.hasProgress()) {
-        err.println(describe(response.getProgress()));
-        err.flush();
+  @Command(
+      name = "diff",
+      description = {
+        "Show what 'apply' would add, change, remove or refuse, with the old and new values and the"
+            + " waiting messages that would go.",
+        "",
+        "It changes nothing, and prints no secret. It exits with 1 if something is refused."
+      },
+      footer = {
+        "  quorate definitions diff shop.json",
+        "  quorate definitions diff shop.json --prune --check"
+      })
+  void diff(
+      @Mixin Target target,
+      @Option(names = "--check", description = "Also exit with 1 if there is a difference.")
+          boolean isCheck) {
+    DefinitionsFile file = DefinitionsFile.read(target.path, spec.commandLine().getErr());
+    DefinitionsDiff diff;
+    try (AdminClient client = root.connect()) {
+      diff = file.diff(client, target.toRequest());
+    }
+    show(diff);
+    if (isCheck && DiffText.hasSteps(diff)) {
+      throw AdminException.failed("the cluster differs from " + target.path);
+    }
+  }
+
+  @Command(
+      name = "apply",
+      description = {
+        "Make the cluster equal to a file. Unlike 'import', it changes the arguments of queues.",
+        "",
+        "The whole file is checked first. If something in it is refused, nothing changes. It adds"
+            + " before it removes, asks before it removes, and prints the commands that undo the"
+            + " removals. After an interruption, repeat it."
+      },
+      footer = {
+        "  quorate definitions apply shop.json",
+        "  quorate definitions apply shop.json --prune '^shop\\.'"
+      })
+  void apply(@Mixin Target target, @Mixin Deletion change) {
+    DefinitionsFile file = DefinitionsFile.read(target.path, spec.commandLine().getErr());
+    try (AdminClient client = root.connect()) {
+      if (change.plan || root.wouldAsk(change)) {
+        DefinitionsDiff plan = file.diff(client, target.toRequest());
+        if (change.plan || plan.getRefusedCount() > 0) {
+          show(plan);
+          return;
+        }
+        confirm(change, plan);
       }
-      response = AdminClient.read(call, STALL_MS);
+      DefinitionsDiff made = file.apply(client, target.toRequest());
+      ImpactLines.warnIfRepeated(root, change, client);
+      show(made);
     }
-    if (response == null) {
-      throw AdminException.failed("the import ended without a report; try again");
-    }
-    return response.getReport();
   }
 
-  private static String describe(ImportProgress progress) {
-    return progress.getTotal() == 0
-        ? "The node checks the file."
-        : String.format(
-            Locale.ROOT, "%,d of %,d changes are made.", progress.getDone(), progress.getTotal());
+  private void confirm(Deletion change, DefinitionsDiff plan) {
+    if (plan.getRemoved() == 0) {
+      ImpactLines.confirm(root, change, plan.getImpact());
+      return;
+    }
+    PrintWriter out = root.isJson() ? spec.commandLine().getErr() : spec.commandLine().getOut();
+    DiffText.print(plan.getDifferencesList(), plan.getOmittedDifferences(), out);
+    out.flush();
+    String effect = "remove " + Words.count(plan.getRemoved(), "definition");
+    long messages = plan.getRemovedMessages();
+    ImpactLines.confirm(
+        root,
+        change,
+        messages == 0 ? effect : effect + " with " + Words.count(messages, "message"),
+        plan.getImpact());
   }
+
+  /** Ends the command if something is refused. */
+  private void show(DefinitionsDiff diff) {
+    root.print(
+        diff,
+        out -> {
+          DiffText.print(diff.getDifferencesList(), diff.getOmittedDifferences(), out);
+          print("Warnings:", diff.getWarningsList(), out);
+          print("Refused:", diff.getRefusedList(), out);
+          if (diff.getDifferencesCount() + diff.getWarningsCount() + diff.getRefusedCount() > 0) {
+            out.println();
+          }
+          out.println(DiffText.summary(diff));
+          if (diff.getApplied()) {
+            RemovalUndo.print(diff, out);
+          }
+          ImpactLines.print(diff.getImpact(), !diff.getApplied(), out);
+        });
+    if (diff.getRefusedCount() > 0) {
+      throw AdminException.failed("the file cannot be applied, since a part of it is refused");
+    }
+  }
+
+  // ---- the report of an import
 
   static void print(ImportReport report, PrintWriter out) {
     Table<ImportCounts> table =

@@ -1,0 +1,92 @@
+package io.quorate.admin.cli.definitions;
+
+import com.google.protobuf.Value;
+import io.quorate.admin.Json;
+import io.quorate.admin.Structs;
+import io.quorate.admin.cli.text.Screen;
+import io.quorate.admin.cli.text.Screen.Colour;
+import io.quorate.admin.cli.text.Words;
+import io.quorate.admin.v1.DefinitionDifference;
+import io.quorate.admin.v1.DefinitionsDiff;
+import io.quorate.admin.v1.FieldDifference;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.Locale;
+
+/** Shows the differences between a cluster and a file to a person. */
+final class DiffText {
+
+  private DiffText() {}
+
+  static void print(List<DefinitionDifference> differences, int omitted, PrintWriter out) {
+    differences.forEach(one -> print(one, out));
+    if (omitted > 0) {
+      out.println("and " + Words.count(omitted, "further difference"));
+    }
+  }
+
+  private static void print(DefinitionDifference one, PrintWriter out) {
+    switch (one.getAction()) {
+      case "add" -> print(one, "+ ", Colour.GREEN, out);
+      case "remove" -> print(one, "- ", Colour.RED, out);
+      case "change" -> print(one, "~ ", Colour.YELLOW, out);
+      default -> print(one, "! ", Colour.MAGENTA, out);
+    }
+  }
+
+  private static void print(DefinitionDifference one, String sign, Colour colour, PrintWriter out) {
+    Screen.println(out, colour, sign + one.getText());
+    for (FieldDifference field : one.getFieldsList()) {
+      String old = field.hasOldValue() ? text(field.getOldValue()) : "(none)";
+      String next = field.hasNewValue() ? text(field.getNewValue()) : "(none)";
+      String values =
+          switch (one.getAction()) {
+            case "add" -> next;
+            case "remove" -> old;
+            default -> old + " -> " + next;
+          };
+      Screen.println(out, Colour.PLAIN, "    " + field.getName() + ": " + values);
+    }
+    if (one.hasUndo()) {
+      Screen.println(out, colour, "    " + loss(one));
+    }
+  }
+
+  /** JSON tells the text "5" from the number, and shows an outer space. */
+  private static String text(Value value) {
+    return Json.of(Structs.toObject(value)).toString();
+  }
+
+  private static String loss(DefinitionDifference one) {
+    String obstacle = one.getUndo().getObstacle();
+    String fate = obstacle.isEmpty() ? "goes to the trash" : "is gone for ever, because " + obstacle;
+    if (!one.getKind().equals("queue")) {
+      return "it " + fate;
+    }
+    String contents =
+        one.hasMessages()
+            ? Words.count(one.getMessages(), "message")
+                + " and "
+                + Words.count(one.getConsumers(), "consumer")
+            : "an unknown number of messages";
+    return "it has " + contents + ", and " + fate;
+  }
+
+  static boolean hasSteps(DefinitionsDiff diff) {
+    return diff.getAdded() + diff.getChanged() + diff.getRemoved() > 0;
+  }
+
+  static String summary(DefinitionsDiff diff) {
+    if (!hasSteps(diff) && diff.getRefusedCount() == 0) {
+      return "The cluster has all that the file says.";
+    }
+    return String.format(
+        Locale.ROOT,
+        diff.getApplied()
+            ? "Applied: %,d added, %,d changed, %,d removed."
+            : "%,d to add, %,d to change, %,d to remove. Nothing has changed.",
+        diff.getAdded(),
+        diff.getChanged(),
+        diff.getRemoved());
+  }
+}

@@ -1,0 +1,103 @@
+package io.quorate.admin.definitions;
+
+import com.google.gson.JsonElement;
+import com.google.protobuf.Value;
+import io.quorate.admin.Structs;
+import io.quorate.admin.definitions.Step.Action;
+import io.quorate.admin.v1.DefinitionDifference;
+import io.quorate.admin.v1.FieldDifference;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The steps of a plan with their old and new values, and without secrets.
+ *
+ * @param listed in the order of the steps
+ * @param omitted how many further ones there are
+ */
+public record Differences(List<DefinitionDifference> listed, int omitted) {
+
+  static final Differences NONE = new Differences(List.of(), 0);
+
+  /** Where the room does not suffice, a reviewer needs the earlier ones more. */
+  private static final List<Action> BY_WEIGHT =
+      List.of(Action.REMOVE, Action.DIFFER, Action.CHANGE, Action.ADD);
+
+  /**
+   * @param maxBytes of the listed messages
+   */
+  static Differences of(List<Step> steps, long maxBytes) {
+    Map<Integer, DefinitionDifference> listed = new TreeMap<>();
+    long room = maxBytes;
+    int all = 0;
+    for (Action action : BY_WEIGHT) {
+      for (int i = 0; i < steps.size(); i++) {
+        if (steps.get(i).action() != action) {
+          continue;
+        }
+        all++;
+        DefinitionDifference one = room > 0 ? describe(steps.get(i)) : null;
+        if (one != null && one.getSerializedSize() <= maxBytes) {
+          room -= one.getSerializedSize();
+          listed.put(i, one);
+        }
+      }
+    }
+    return new Differences(new ArrayList<>(listed.values()), all - listed.size());
+  }
+
+  private static DefinitionDifference describe(Step step) {
+    Definition definition = step.definition();
+    DefinitionDifference.Builder difference =
+        DefinitionDifference.newBuilder()
+            .setAction(step.action().name().toLowerCase(Locale.ROOT))
+            .setKind(definition.noun())
+            .setVhost(definition.key().vhost())
+            .setName(definition.key().name())
+            .setText(definition.name());
+    BindingDefinition binding = definition.binding();
+    if (binding != null) {
+      difference
+          .setSource(binding.source())
+          .setToExchange(binding.toExchange())
+          .setIsImplied(step.change() == null);
+    }
+    Fields fields = new Fields(definition);
+    if (step.action() == Action.REMOVE) {
+      addFields(difference, fields.names(), fields, null);
+    } else if (step.before() == null) {
+      addFields(difference, fields.names(), null, fields);
+    } else {
+      Fields old = new Fields(step.before());
+      addFields(difference, old.differencesTo(fields), old, fields);
+    }
+    return difference.build();
+  }
+
+  private static void addFields(
+      DefinitionDifference.Builder difference,
+      Collection<String> names,
+      @Nullable Fields old,
+      @Nullable Fields next) {
+    for (String name : names) {
+      FieldDifference.Builder field = FieldDifference.newBuilder().setName(name);
+      show(old, name, field::setOldValue);
+      show(next, name, field::setNewValue);
+      difference.addFields(field);
+    }
+  }
+
+  private static void show(@Nullable Fields fields, String name, Consumer<Value> setter) {
+    JsonElement value = fields == null ? null : fields.shown(name);
+    if (value != null) {
+      setter.accept(Structs.value(JsonItem.value(value)));
+    }
+  }
+}

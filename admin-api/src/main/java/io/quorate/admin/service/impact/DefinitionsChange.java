@@ -1,0 +1,180 @@
+package io.quorate.admin.service.impact;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.quorate.admin.definitions.Definitions;
+import io.quorate.admin.definitions.Plan;
+import io.quorate.admin.service.AdminSettings;
+import io.quorate.admin.service.CallMemory;
+import io.quorate.admin.service.Gathering;
+import io.quorate.admin.service.QueueStatsCollector.Figures;
+import io.quorate.admin.service.Services;
+import io.quorate.admin.service.trash.Deletions;
+import io.quorate.admin.v1.ChangeImpact;
+import io.quorate.admin.v1.DefinitionDifference;
+import io.quorate.admin.v1.DefinitionsDiff;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.stats.QueueStats;
+import java.io.StringReader;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One diff or apply of a file. It adds to the plan what only the queues and the trash know.
+ *
+ * @param vhost takes only the definitions of this virtual host; null for all
+ * @param prune the pattern of what is removed if the file lacks it; null if nothing is
+ * @param isForced whether a queue with messages or consumers may be removed
+ */
+public record DefinitionsChange(
+    Services services,
+    UserDefinition user,
+    @Nullable String vhost,
+    @Nullable String prune,
+    boolean isForced,
+    boolean isOnlyDiff) {
+
+  /** Half of what the command line reads of one response. */
+  private static final long MAX_DIFFERENCES_BYTES = 16 << 20;
+
+  /** The differences take so many times their size while they become JSON. */
+  private static final int COPIES = 16;
+
+  /**
+   * A queue that is to be removed.
+   *
+   * @param stats null if a leader has not replied
+   * @param messages with those that wait in its transit queues, which end with it
+   */
+  private record Load(QueueDefinition queue, @Nullable QueueStats stats, long messages) {}
+
+  /** Fails as an import does. A refused definition is no failure, and the reply names it. */
+  public CompletableFuture<DefinitionsDiff> run(
+      String file, Consumer<Definitions.Progress> onProgress) {
+    CallMemory.requireFewDefinitions(file, services.broker().memory());
+    return services
+        .definitions()
+        .by(user)
+        .planApply(new StringReader(file), vhost, prune)
+        .thenCompose(
+            plan ->
+                figuresOf(plan.removedQueues())
+                    .thenComposeAsync(found -> run(plan, found, onProgress), services.executor()));
+  }
+
+  private long waitMs() {
+    return services.settings().millis(AdminSettings.STATS_TIMEOUT);
+  }
+
+  /** A silent leader shows as a queue without figures. */
+  private CompletableFuture<List<Figures>> figuresOf(List<QueueDefinition> queues) {
+    List<QueueDefinition> all = new ArrayList<>(queues);
+    queues.forEach(queue -> all.addAll(services.catalog().transitQueuesOf(queue)));
+    return services.stats().of(all, new Gathering(waitMs()));
+  }
+
+  private CompletableFuture<DefinitionsDiff> run(
+      Plan plan, List<Figures> figures, Consumer<Definitions.Progress> onProgress) {
+    Map<List<String>, Load> loads = loadsOf(figures);
+    if (!isForced) {
+      loads.values().forEach(load -> refuseIfUsed(load, plan));
+    }
+    List<CatalogChange> changes = plan.changes();
+    Deletions deletions =
+        new Deletions(
+            services.broker().trash(),
+            figures,
+            plan.removedExchanges(),
+            services
+                .catalog()
+                .policiesAfter(
+                    changes.stream().filter(CatalogChange.PutPolicy.class::isInstance).toList()));
+    boolean isMade = !isOnlyDiff && !plan.isRefused();
+    PolicyImpact impact = new PolicyImpact(services, user, !isMade);
+    return impact
+        .before(changes)
+        .thenCompose(
+            counted -> isMade ? make(plan, deletions, onProgress) : completedFuture(null))
+        .thenCompose(made -> impact.after())
+        .thenApplyAsync(
+            removals -> describe(plan, loads, deletions, removals).setApplied(isMade).build(),
+            services.executor());
+  }
+
+  private CompletableFuture<Void> make(
+      Plan plan, Deletions deletions, Consumer<Definitions.Progress> onProgress) {
+    return services
+        .definitions()
+        .by(user)
+        .apply(plan, isForced, onProgress)
+        .thenCompose(made -> deletions.findEntries(waitMs(), services.executor()));
+  }
+
+  /** The loads by virtual host and name. A source precedes its transit queues in the figures. */
+  private static Map<List<String>, Load> loadsOf(List<Figures> figures) {
+    Map<List<String>, Load> loads = new LinkedHashMap<>();
+    for (Figures one : figures) {
+      QueueStats stats = one.stats();
+      loads.merge(
+          List.of(one.queue().vhost(), one.queue().source()),
+          new Load(one.queue(), stats, stats == null ? 0 : stats.messages()),
+          (source, transit) ->
+              new Load(
+                  source.queue(),
+                  stats == null ? null : source.stats(),
+                  source.messages() + transit.messages()));
+    }
+    return loads;
+  }
+
+  private static void refuseIfUsed(Load load, Plan plan) {
+    QueueStats stats = load.stats();
+    String problem;
+    if (stats == null) {
+      problem = "its leader has not said whether it has messages";
+    } else if (load.messages() > 0 || stats.consumers() > 0) {
+      problem = load.messages() > 0 ? "it has messages" : "it has consumers";
+    } else {
+      return;
+    }
+    plan.refuse(
+        "queue '%s' in vhost '%s': %s, so its removal needs --force"
+            .formatted(load.queue().name(), load.queue().vhost(), problem));
+  }
+
+  private DefinitionsDiff.Builder describe(
+      Plan plan, Map<List<String>, Load> loads, Deletions deletions, ChangeImpact impact) {
+    long room = services.broker().memory().output().limitBytes() / COPIES;
+    DefinitionsDiff.Builder diff = plan.describe(Math.min(MAX_DIFFERENCES_BYTES, room));
+    for (int i = 0; i < diff.getDifferencesCount(); i++) {
+      if (diff.getDifferences(i).getAction().equals("remove")) {
+        diff.setDifferences(i, withLoss(diff.getDifferences(i), loads, deletions));
+      }
+    }
+    return diff.setImpact(impact)
+        .setRemovedMessages(loads.values().stream().mapToLong(Load::messages).sum());
+  }
+
+  private static DefinitionDifference withLoss(
+      DefinitionDifference removal, Map<List<String>, Load> loads, Deletions deletions) {
+    DefinitionDifference.Builder one = removal.toBuilder();
+    Load load = loads.get(List.of(one.getVhost(), one.getName()));
+    if (one.getKind().equals("exchange")) {
+      one.setUndo(deletions.ofExchange(one.getVhost(), one.getName()));
+    } else if (one.getKind().equals("queue") && load != null) {
+      one.setUndo(deletions.ofQueue(load.queue()));
+      QueueStats stats = load.stats();
+      if (stats != null) {
+        one.setMessages(load.messages()).setConsumers(stats.consumers());
+      }
+    }
+    return one.build();
+  }
+}
