@@ -35,6 +35,9 @@ dead-letters:
   dead-letters: dlx dlq dead letter exchange queue x-death cycle ttl retry
 deduplication:
   "": deduplicate dedup plugin idempotent
+definitions-in-git:
+  "": gitops declarative infrastructure as code terraform ci drift diff apply plan
+  remove-what-the-file-lacks: prune delete sync
 delays:
   "": delay delayed schedule scheduled message exchange plugin x-delay count purge
 delivery-guarantees:

@@ -82,6 +82,7 @@ nav:
       - docs/monitoring.md
       - docs/console.md
       - docs/admin.md
+      - docs/definitions-in-git.md
       - docs/rabbitmqctl.md
       - docs/finding-messages.md
       - docs/repair.md

@@ -30,6 +30,21 @@ test('an import shows its plan, and then says what it did', async ({ page, open,
   await dialog(page).waitFor({ state: 'detached' })
 })
 
+test('the plan of an import has the old and the new values', async ({ page, open, check }) => {
+  const policy = (ttl) => ({ name: 'docs', vhost: '/', pattern: '^docs$', 'apply-to': 'queues', definition: { 'message-ttl': ttl } })
+  await api('POST', 'definitions', { policies: [policy(86400000)], queues: [{ name: 'docs', vhost: '/' }] })
+  await open('cluster')
+  const queues = [{ name: 'docs', vhost: '/', arguments: { 'x-max-length': 5 } }]
+  await choose(page, { policies: [policy(864)], queues, users: [{ name: '<b>ann</b>', password: 'very-secret' }] })
+
+  await expect(dialog(page).getByRole('list', { name: 'Old and new values' }).getByRole('listitem')).toHaveText([
+    /^Replaced policy 'docs' in vhost '\/'definition.message-ttl: 86400000 → 864$/,
+    /^Stays different queue 'docs' in vhost '\/'arguments.x-max-length: none → 5$/,
+    /^New user '<b>ann<\/b>'password: "\(hidden\)"/,
+  ])
+  await check('import-values')
+})
+
 test('the export of one virtual host is imported into another', async ({ page, open }) => {
   await Promise.all(['shop', 'copy'].map((name) => api('PUT', `vhosts/${name}`, {})))
   await api('PUT', 'queues/shop/orders', {})

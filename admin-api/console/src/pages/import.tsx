@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import { type Schema, change, useOnce } from '../data/api'
 import { count, plural } from '../format'
 import { Button, Choice, Dialog, Form, Loading, Notice, Problem, Table } from '../ui'
+import { Differences } from './differences'
 import { Removals, isHarmful, makeChange } from './impact'
 
 type Report = Schema<'ImportReport'>
@@ -35,7 +36,7 @@ function List({ title, texts }: { title: string; texts: string[] }) {
 }
 
 /** What an import does, or has done. */
-function Changes({ report: { counts, changed, refused, warnings, omitted } }: { report: Report }) {
+function Changes({ report: { counts, differences, omitted_differences, refused, warnings, omitted } }: { report: Report }) {
   return (
     <>
       <Table
@@ -51,7 +52,7 @@ function Changes({ report: { counts, changed, refused, warnings, omitted } }: { 
           { name: 'Different', number: true, cell: ([, one]) => count(one.differing) },
         ]}
       />
-      <List title="Replaced" texts={changed} />
+      <Differences differences={differences} omitted={omitted_differences} />
       <List title="Refused, and left out" texts={refused} />
       <List title="Not imported" texts={omitted} />
       <List title="Notes" texts={warnings.filter((text) => !omitted.includes(text))} />

@@ -68,6 +68,7 @@ class DefinitionsCommandTest {
     assertThat(plan.err()).isEmpty();
     assertThat(plan.code()).isZero();
     assertThat(plan.out())
+        .contains("+ queue 'events.all' in vhost '/'\n", "    arguments.x-max-priority: 10\n")
         .containsPattern("queues +5 +0 +0")
         .contains("Changed:\n- vhost '/'\n")
         .containsPattern("parameters +2 +0 +0")

@@ -444,13 +444,13 @@ class DefinitionsTest {
         IntStream.range(0, 10_000)
             .mapToObj("{\"vhost\": \"/\", \"name\": \"q%d\", \"durable\": true}"::formatted)
             .collect(Collectors.joining(", ", "{\"queues\": [", "]}"));
-    cluster.available = 2_500;
+    cluster.isLost = request -> request > 2_500;
     assertThatThrownBy(() -> read(queues, APPLY))
         .isInstanceOf(CompletionException.class)
         .hasMessageContaining(
             "the import stopped after about 2500 of 10000 changes, at queue 'q2500' in vhost '/':"
                 + " no majority; import the file again");
-    cluster.available = Integer.MAX_VALUE;
+    cluster.isLost = request -> false;
     assertThat(counts(read(queues, APPLY))).contains("queues 7500 0 2500");
     assertThat(cluster.catalog.queues()).hasSize(10_000);
   }

@@ -88,7 +88,7 @@ class GeneratorIT {
           "SetNodeState|Found|Recover|Upgrade|TransferLeader|CloseConnections|post /rebalance/queues",
           "put /nodes/_/state|put /groups/_/leader|delete (/stream)?/connections/.*",
           // An import is a list of drawn commands.
-          "ImportDefinitions|post /(definitions(/_)?|all-configuration)",
+          "(Import|Diff|Apply)Definitions|post /(definitions(/\\w+)?|all-configuration)",
           // The judge takes a name's arguments for constant. Queues follow it as they do a policy.
           "ChangeQueue|post /queues/_/_/change",
           // It keeps all messages, and is refused unless a defect has stopped the shard.
