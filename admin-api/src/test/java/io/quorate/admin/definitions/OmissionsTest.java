@@ -99,7 +99,8 @@ class OmissionsTest {
   @Test
   void aLowerPolicyNeverAppliesBeforeTheHigherOneIsThere() {
     read(QUEUE, false);
-    cluster.available = cluster.requests + 1;
+    int last = cluster.requests + 1;
+    cluster.isLost = request -> request > last;
 
     assertThatThrownBy(
             () ->
