@@ -94,7 +94,7 @@ class ApplyDefinitionsTest extends ThreeNodeFixture {
     return result.output();
   }
 
-  private void runPrintedCommands(String output) {
+  private void undo(String output) {
     List<String> commands = output.lines().filter(line -> line.startsWith("  quorate ")).toList();
     assertThat(commands).isNotEmpty();
     commands.forEach(line -> succeed(line.substring("  quorate ".length())));
@@ -121,9 +121,9 @@ class ApplyDefinitionsTest extends ThreeNodeFixture {
     assertThat(channel.messageCount("capped")).isEqualTo(10);
 
     String output = succeed("definitions apply " + file);
-    awaitAsserted(() -> assertThat(channel.messageCount("capped")).isEqualTo(3));
+    awaitReady("capped", 3);
     succeed("definitions diff --check " + file);
-    runPrintedCommands(output);
+    undo(output);
     assertThat(drain("capped")).containsExactlyInAnyOrderElementsOf(numbers(10));
   }
 
@@ -163,7 +163,7 @@ class ApplyDefinitionsTest extends ThreeNodeFixture {
     String output = succeed(apply + " --force");
     assertThat(output).contains("Applied: 0 added, 0 changed, 12 removed.").doesNotContain("#");
     assertThat(succeed("definitions export")).containsOnlyOnce("\"p.");
-    runPrintedCommands(output);
+    undo(output);
     assertThat(succeed("definitions export")).isEqualTo(before);
     assertThat(drain("p.full")).containsExactly("a", "b");
     assertThat(readStream("p.log")).containsExactly("a", "b");
@@ -183,10 +183,11 @@ class ApplyDefinitionsTest extends ThreeNodeFixture {
       assertThat(refused.body()).contains("it has consumers");
       assertThat(api.status("GET", "queues/%2F/u.new")).isEqualTo(404);
     }
-    awaitAsserted(() -> assertThat(post("diff" + query, file).getAsJsonArray("refused")).isEmpty());
+    awaitAsserted(
+        () -> assertThat(post("diff" + query, file).getAsJsonArray("refused").asList()).isEmpty());
 
     assertThat(post("apply" + query, file).get("removed").getAsInt()).isEqualTo(2);
-    assertThat(post("diff" + query, file).getAsJsonArray("differences")).isEmpty();
+    assertThat(post("diff" + query, file).getAsJsonArray("differences").asList()).isEmpty();
     assertThat(api.send("POST", "quorate/v1/definitions/apply?pattern=u", file).statusCode())
         .isEqualTo(400);
   }
@@ -210,7 +211,8 @@ class ApplyDefinitionsTest extends ThreeNodeFixture {
   void aRemovedQueueDoesNotCountAgainUnderANewLimit() throws Exception {
     declare("twice.old", null, numbers(5));
     String file =
-        file("'policies': [{$, 'name': 't', 'pattern': '^twice', 'definition': {'max-length': 1}}]");
+        file(
+            "'policies': [{$, 'name': 't', 'pattern': '^twice', 'definition': {'max-length': 1}}]");
 
     assertThat(succeed("definitions diff " + file)).contains("would remove 4 waiting messages");
     assertThat(succeed("definitions diff " + file + " --prune ^twice --force"))

@@ -145,7 +145,9 @@ record Definition(Key key, CatalogChange change, int line, @Nullable QueueDefini
     return key.kind();
   }
 
-  /** Its kind as users call it, such as {@code queue}, {@code operator policy} or {@code shovel}. */
+  /**
+   * Its kind as users call it, such as {@code queue}, {@code operator policy} or {@code shovel}.
+   */
   String noun() {
     return switch (kind()) {
       case VHOSTS -> "vhost";

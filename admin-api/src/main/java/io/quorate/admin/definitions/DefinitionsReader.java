@@ -378,7 +378,7 @@ final class DefinitionsReader {
   }
 
   private void addParameter(ParameterDefinition parameter) {
-    add(        new CatalogChange.PutParameter(parameter));
+    add(new CatalogChange.PutParameter(parameter));
   }
 
   private void readGlobalParameter(JsonItem item) {

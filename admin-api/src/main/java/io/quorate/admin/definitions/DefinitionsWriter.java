@@ -108,7 +108,8 @@ final class DefinitionsWriter {
     out.endArray();
     out.name("bindings").beginArray();
     for (VhostDefinition one : vhosts) {
-      for (BindingDefinition binding : catalog.bindings(one.name()).stream().sorted(BINDINGS).toList()) {
+      for (BindingDefinition binding :
+          catalog.bindings(one.name()).stream().sorted(BINDINGS).toList()) {
         if (isExported(binding)) {
           write(binding);
         }

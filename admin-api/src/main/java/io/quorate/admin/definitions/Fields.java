@@ -94,7 +94,8 @@ final class Fields {
   private void read(UserDefinition user) {
     PasswordHash password = user.password();
     if (password != null) {
-      String bytes = HexFormat.of().formatHex(password.salt().concat(password.hash()).toByteArray());
+      String bytes =
+          HexFormat.of().formatHex(password.salt().concat(password.hash()).toByteArray());
       put(PASSWORD, List.of(password.algorithm().name(), password.iterations(), bytes));
     }
     put("tags", new TreeSet<>(user.tags()));

@@ -84,8 +84,7 @@ final class Omissions {
     BindingDefinition binding = change instanceof CatalogChange.Bind c ? c.binding() : null;
     return binding != null
         && (isUnknown(Resource.sourceOf(binding))
-            || (!binding.toQueue()
-                && isUnknown(Resource.destinationOf(binding))));
+            || (!binding.toQueue() && isUnknown(Resource.destinationOf(binding))));
   }
 
   private boolean isUnknown(Resource exchange) {

@@ -84,7 +84,8 @@ final class Pruning {
         steps.add(Step.removal(one, binding.toUnbind()));
       } else if (policy != null && !policy.operator() && isChosen.test(one.key())) {
         steps.add(
-            Step.removal(one, new CatalogChange.DeletePolicy(policy.vhost(), policy.name(), false)));
+            Step.removal(
+                one, new CatalogChange.DeletePolicy(policy.vhost(), policy.name(), false)));
       } else if (removed.contains(one.declared())) {
         steps.add(Step.removal(one, deletionOf(one)));
       }
@@ -116,7 +117,9 @@ final class Pruning {
     }
   }
 
-  /** These come and go with their clients, so no file is expected to have them or their bindings. */
+  /**
+   * These come and go with their clients, so no file is expected to have them or their bindings.
+   */
   private static boolean isOfClientOrBroker(Definition one) {
     QueueDefinition queue = one.queue();
     return queue == null

@@ -69,7 +69,8 @@ final class DefinitionsServiceImpl implements Methods.Service {
             ServerCalls.asyncServerStreamingCall(this::exportDefinitions))
         .addHandler(
             DefinitionsServiceGrpc.getImportDefinitionsMethod(), upload(IMPORT, this::importFile))
-        .addHandler(DefinitionsServiceGrpc.getDiffDefinitionsMethod(), upload(APPLY, applying(true)))
+        .addHandler(
+            DefinitionsServiceGrpc.getDiffDefinitionsMethod(), upload(APPLY, applying(true)))
         .addHandler(
             DefinitionsServiceGrpc.getApplyDefinitionsMethod(), upload(APPLY, applying(false)));
   }

@@ -85,18 +85,14 @@ record MemoryInterceptor(Services services, Semaphore uploads) implements Server
 
     CountedCall(ServerCall<Q, R> call, Services services) {
       super(call);
-      this.memory =
-          new CallMemory(
-              services.broker().memory(),
-              isAmong(WITH_FILE, call));
+      this.memory = new CallMemory(services.broker().memory(), isAmong(WITH_FILE, call));
       this.maxRequestBytes = services.settings().get(AdminSettings.REQUEST_BYTES);
     }
 
     /** The size of the next part is not known, so it counts as the largest one. */
     @Override
     public void request(int parts) {
-      if (isReceived
-          || !hasLargeRequest(this)) {
+      if (isReceived || !hasLargeRequest(this)) {
         super.request(parts);
         return;
       }

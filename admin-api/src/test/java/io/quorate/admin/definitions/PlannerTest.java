@@ -128,12 +128,17 @@ class PlannerTest {
 
   @Test
   void additionsPrecedeChangesOfQueuesAndThesePrecedeRemovals() {
-    String policy = "{$, 'name': '%s', 'pattern': 'q', 'priority': %d, 'definition': {'expires': 9}}";
+    String policy =
+        "{$, 'name': '%s', 'pattern': 'q', 'priority': %d, 'definition': {'expires': 9}}";
     target.apply(
         file(
             "'queues': [{$, 'name': 'q'}, {$, 'name': 'old'}]",
             "'exchanges': [{$, 'name': 'gone', 'type': 'topic'}]",
-            "'policies': [" + policy.formatted("a-high", 2) + "," + policy.formatted("low", 1) + "]",
+            "'policies': ["
+                + policy.formatted("a-high", 2)
+                + ","
+                + policy.formatted("low", 1)
+                + "]",
             "'bindings': [{$, 'source': 'amq.topic', 'destination': 'q', 'routing_key': 'a'}]"),
         null);
     String next =
@@ -215,13 +220,20 @@ class PlannerTest {
         "q",
         false,
         Map.of(
-            "x-max-length", (short) 5,
-            "x-delayed-retry-jitter", 0.1f,
-            "bytes", new byte[] {65, -1},
-            "time", new Date(5_000),
-            "decimal", new BigDecimal("1.50"),
-            "nan", Double.NaN,
-            "nested", List.of(Map.of("a", 1, "b", 2.0))));
+            "x-max-length",
+            (short) 5,
+            "x-delayed-retry-jitter",
+            0.1f,
+            "bytes",
+            new byte[] {65, -1},
+            "time",
+            new Date(5_000),
+            "decimal",
+            new BigDecimal("1.50"),
+            "nan",
+            Double.NaN,
+            "nested",
+            List.of(Map.of("a", 1, "b", 2.0))));
 
     target.assertEqualTo(target.export(), ALL);
   }

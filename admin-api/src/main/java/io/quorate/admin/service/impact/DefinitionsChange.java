@@ -100,8 +100,7 @@ public record DefinitionsChange(
     PolicyImpact impact = new PolicyImpact(services, user, !isMade);
     return impact
         .before(changes)
-        .thenCompose(
-            counted -> isMade ? make(plan, deletions, onProgress) : completedFuture(null))
+        .thenCompose(counted -> isMade ? make(plan, deletions, onProgress) : completedFuture(null))
         .thenCompose(made -> impact.after())
         .thenApplyAsync(
             removals -> describe(plan, loads, deletions, removals).setApplied(isMade).build(),

@@ -118,6 +118,8 @@ public final class PolicyImpact implements Definitions.Watcher {
               c.id(), new Impacts.Prospect(queue, policies.settings(queue.withArguments(c.to()))));
           undoCommands.add(ChangeCommand.of(queue, QueueChange.namesIn(c), c.from()));
         }
+      } else if (change instanceof CatalogChange.DeleteQueue c) {
+        prospects.remove(c.id()); // its messages count with its deletion
       }
     }
     return impacts

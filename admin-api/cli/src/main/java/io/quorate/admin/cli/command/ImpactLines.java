@@ -108,7 +108,8 @@ public final class ImpactLines {
     return lines;
   }
 
-  private static String command(FormerPolicy policy) {
+  /** The command that makes a policy as it was. */
+  public static String command(FormerPolicy policy) {
     String options = vhostOption(policy.getVhost()) + (policy.getOperator() ? " --operator" : "");
     if (policy.getMissing()) {
       return "quorate policy delete%s %s".formatted(options, shellOperand(policy.getName()));
@@ -136,7 +137,8 @@ public final class ImpactLines {
         : String.valueOf(value);
   }
 
-  private static String vhostOption(String vhost) {
+  /** With a leading space, and empty for the default virtual host. */
+  public static String vhostOption(String vhost) {
     return vhost.equals("/") ? "" : " --vhost=" + shellWord(vhost);
   }
 }

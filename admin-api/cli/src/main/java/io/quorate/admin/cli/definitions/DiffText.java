@@ -59,7 +59,8 @@ final class DiffText {
 
   private static String loss(DefinitionDifference one) {
     String obstacle = one.getUndo().getObstacle();
-    String fate = obstacle.isEmpty() ? "goes to the trash" : "is gone for ever, because " + obstacle;
+    String fate =
+        obstacle.isEmpty() ? "goes to the trash" : "is gone for ever, because " + obstacle;
     if (!one.getKind().equals("queue")) {
       return "it " + fate;
     }
