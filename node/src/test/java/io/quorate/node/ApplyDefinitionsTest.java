@@ -184,7 +184,7 @@ class ApplyDefinitionsTest extends ThreeNodeFixture {
       assertThat(api.status("GET", "queues/%2F/u.new")).isEqualTo(404);
     }
     awaitAsserted(
-        () -> assertThat(post("diff" + query, file).getAsJsonArray("refused").asList()).isEmpty());
+        () -> assertThat(post("diff" + query, file).getAsJsonArray("refused").asList()).hasSize(0));
 
     assertThat(post("apply" + query, file).get("removed").getAsInt()).isEqualTo(2);
     assertThat(post("diff" + query, file).getAsJsonArray("differences").asList()).isEmpty();
