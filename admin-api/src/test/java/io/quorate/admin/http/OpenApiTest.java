@@ -214,7 +214,8 @@ class OpenApiTest {
       Operation operation = endpoint.operation();
       boolean isRead =
           endpoint.method().equals(HttpMethod.GET)
-              || operation == Operation.GET_TRANSFORMED_MESSAGE;
+              || operation == Operation.GET_TRANSFORMED_MESSAGE
+              || operation == Operation.DIFF_DEFINITIONS;
       assertThat(
               Set.of(Operation.Kind.CHANGE, Operation.Kind.SESSION, Operation.Kind.SIGN_ON)
                   .contains(operation.kind()))
