@@ -43,6 +43,7 @@ test('the plan of an import has the old and the new values', async ({ page, open
     /^New user '<b>ann<\/b>'password: "\(hidden\)"/,
   ])
   await check('import-values')
+  await api('DELETE', 'policies/%2F/docs')
 })
 
 test('the export of one virtual host is imported into another', async ({ page, open }) => {
