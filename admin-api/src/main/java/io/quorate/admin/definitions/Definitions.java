@@ -231,7 +231,7 @@ public final class Definitions {
     DefinitionsReader reader = new DefinitionsReader(broker, bridges, vhost, report);
     List<Definition> wanted;
     try {
-      wanted = reader.read(file);
+      wanted = reader.read(file, isApply);
     } catch (IOException | IllegalArgumentException e) {
       throw new RefusedException(Reason.COMMAND_INVALID, String.valueOf(e.getMessage()));
     }

@@ -95,6 +95,9 @@ final class DefinitionsReader {
   /** The exchanges and queues of the file that are not among its definitions. */
   private final Set<Resource> leftOut = new HashSet<>();
 
+  /** The first field of the top level that is unknown and no near miss, as a refusal. */
+  private @Nullable String unknownField;
+
   private String version = "";
   private String product = "";
   private int ofOtherVhosts;
@@ -115,10 +118,11 @@ final class DefinitionsReader {
   /**
    * Reads a file.
    *
+   * @param isStrict whether it must have no repeated field, and no unknown one at its top level
    * @return its definitions, by kind
    * @throws IllegalArgumentException if it has no definitions
    */
-  List<Definition> read(Reader file) throws IOException {
+  List<Definition> read(Reader file, boolean isStrict) throws IOException {
     StringWriter whole = new StringWriter();
     file.transferTo(whole);
     String text = whole.toString();
@@ -131,6 +135,9 @@ final class DefinitionsReader {
           "this is no file with definitions: expected a JSON object, got an error in "
               + JsonSyntax.explain(text, e),
           e);
+    }
+    if (isStrict) {
+      requireUnambiguous(text);
     }
     forLater("vhosts", this::readVhost);
     if (vhost != null && lacksRuleOfWriter(known(vhost))) {
@@ -171,6 +178,17 @@ final class DefinitionsReader {
     return !version.isEmpty();
   }
 
+  /** A merge can repeat a field, and a section that is not read would look empty to pruning. */
+  private void requireUnambiguous(String text) {
+    String problem =
+        JsonSyntax.findRepeatedField(text)
+            .map("the field '%s' is given twice: expected it once"::formatted)
+            .orElse(unknownField);
+    if (problem != null) {
+      throw new IllegalArgumentException(problem);
+    }
+  }
+
   private void readSections(JsonReader in) throws IOException {
     in.beginObject();
     while (in.hasNext()) {
@@ -208,7 +226,12 @@ final class DefinitionsReader {
     KnownFields.meantAtTop(field)
         .ifPresentOrElse(
             meant -> refuse(meant, KnownFields.explain(field, meant)),
-            () -> fields.warnAtTop(field, value, line));
+            () -> {
+              fields.warnAtTop(field, value, line);
+              if (unknownField == null) {
+                unknownField = Definition.withLine(KnownFields.explainAtTop(field), line);
+              }
+            });
   }
 
   private void refuse(String section, String text) {

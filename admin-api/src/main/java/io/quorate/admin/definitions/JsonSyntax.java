@@ -1,6 +1,15 @@
 package io.quorate.admin.definitions;
 
+import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonToken;
+import java.io.IOException;
+import java.io.StringReader;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -84,5 +93,37 @@ public final class JsonSyntax {
   static int line(JsonReader reader) {
     Matcher position = POSITION.matcher(reader.toString());
     return position.find() ? Integer.parseInt(position.group(1)) : 0;
+  }
+
+  /** A name that one object of valid JSON has twice. A parser would keep only one value. */
+  public static Optional<String> findRepeatedField(String json) {
+    Deque<Set<String>> open = new ArrayDeque<>();
+    try (JsonReader in = new JsonReader(new StringReader(json.isBlank() ? "null" : json))) {
+      in.setStrictness(Strictness.LENIENT); // as the parser of the body
+      while (in.peek() != JsonToken.END_DOCUMENT) {
+        switch (in.peek()) {
+          case BEGIN_ARRAY -> in.beginArray();
+          case END_ARRAY -> in.endArray();
+          case BEGIN_OBJECT -> {
+            in.beginObject();
+            open.push(new HashSet<>());
+          }
+          case END_OBJECT -> {
+            in.endObject();
+            open.pop();
+          }
+          case NAME -> {
+            String name = in.nextName();
+            if (!open.getFirst().add(name)) {
+              return Optional.of(name);
+            }
+          }
+          default -> in.skipValue();
+        }
+      }
+      return Optional.empty();
+    } catch (IOException e) {
+      throw new IllegalArgumentException("the body is no JSON: " + explain(json, e), e);
+    }
   }
 }

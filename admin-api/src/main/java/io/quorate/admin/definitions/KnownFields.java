@@ -102,6 +102,10 @@ final class KnownFields {
     return "unknown field '%s': did you mean '%s'?".formatted(field, meant);
   }
 
+  static String explainAtTop(String field) {
+    return "unknown field '%s': expected one of %s".formatted(field, new TreeSet<>(SECTIONS));
+  }
+
   /** Warns of a field of the top level that is neither known nor a near miss. */
   void warnAtTop(String field, JsonElement value, int line) {
     if (UnknownField.isSet(value)) {

@@ -2,20 +2,9 @@ package io.quorate.admin.http;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import com.google.gson.Strictness;
-import com.google.gson.stream.JsonReader;
-import com.google.gson.stream.JsonToken;
 import io.quorate.admin.definitions.DefinitionsText;
-import io.quorate.admin.definitions.JsonSyntax;
 import io.vertx.core.buffer.Buffer;
-import java.io.IOException;
-import java.io.StringReader;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.HashSet;
 import java.util.Locale;
-import java.util.Optional;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -40,38 +29,6 @@ final class Bodies {
     byte[] body = received.getBytes();
     boolean isForm = isFile && type.toLowerCase(Locale.ROOT).startsWith("multipart/");
     return DefinitionsText.decode(isForm ? fileOfForm(body, type) : body);
-  }
-
-  /** A name that one object of valid JSON has twice. A parser would keep only one value. */
-  static Optional<String> findRepeatedField(String json) {
-    Deque<Set<String>> open = new ArrayDeque<>();
-    try (JsonReader in = new JsonReader(new StringReader(json.isBlank() ? "null" : json))) {
-      in.setStrictness(Strictness.LENIENT); // as the parser of the body
-      while (in.peek() != JsonToken.END_DOCUMENT) {
-        switch (in.peek()) {
-          case BEGIN_ARRAY -> in.beginArray();
-          case END_ARRAY -> in.endArray();
-          case BEGIN_OBJECT -> {
-            in.beginObject();
-            open.push(new HashSet<>());
-          }
-          case END_OBJECT -> {
-            in.endObject();
-            open.pop();
-          }
-          case NAME -> {
-            String name = in.nextName();
-            if (!open.getFirst().add(name)) {
-              return Optional.of(name);
-            }
-          }
-          default -> in.skipValue();
-        }
-      }
-      return Optional.empty();
-    } catch (IOException e) {
-      throw HttpError.badRequest("the body is no JSON: " + JsonSyntax.explain(json, e));
-    }
   }
 
   /** The field {@code file} of a form (RFC 7578), as bytes: the file has its own encoding. */

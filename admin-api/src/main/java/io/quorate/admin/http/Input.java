@@ -2,6 +2,7 @@ package io.quorate.admin.http;
 
 import com.google.gson.JsonElement;
 import io.quorate.admin.definitions.JsonItem;
+import io.quorate.admin.definitions.JsonSyntax;
 import io.quorate.admin.definitions.UnknownField;
 import io.quorate.raftqueue.settings.Suggestions;
 import java.util.ArrayList;
@@ -188,7 +189,7 @@ record Input(Endpoint endpoint, List<Endpoint> all, Warnings warnings) {
       doubt("this route takes no body: expected an empty one");
       return;
     }
-    Optional<String> twice = Bodies.findRepeatedField(call.text());
+    Optional<String> twice = JsonSyntax.findRepeatedField(call.text());
     if (twice.isPresent()) {
       throw HttpError.badRequest(
           "the field %s is given twice: expected it once".formatted(quoted(twice.get())));

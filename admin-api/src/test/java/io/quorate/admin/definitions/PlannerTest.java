@@ -202,6 +202,14 @@ class PlannerTest {
   }
 
   @Test
+  void aRepeatedFieldAndAnUnknownSectionAreRefused() {
+    assertThatThrownBy(() -> target.plan(queue("'durable': true, 'durable': false"), null))
+        .hasMessageContaining("'durable' is given twice");
+    assertThatThrownBy(() -> target.plan(file("'of_the_shop': [{$, 'name': 'q'}]"), ALL))
+        .hasMessageContaining("unknown field 'of_the_shop'");
+  }
+
+  @Test
   void anAutoDeleteExchangeThatLosesItsLastBindingIsShownAsRemoved() {
     target.apply(
         file(

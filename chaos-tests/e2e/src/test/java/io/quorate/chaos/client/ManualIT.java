@@ -66,6 +66,9 @@ class ManualIT {
   void aQueueGetsOtherArguments(Cluster cluster) throws IOException {
     Recipe recipe = Recipe.of("changing-queues", "Change a queue while it is in use");
     assertThat(shell(recipe.block("sh"), cluster)).endsWith(recipe.block("text") + "\n");
+  }
+
+  @Test
   void anEditedExportIsComparedAndApplied(Cluster cluster) throws IOException {
     assertThat(runCommands("definitions-in-git", cluster))
         .contains(Recipe.of("definitions-in-git").block("text"), "Applied: 0 added, 1 changed")
