@@ -32,7 +32,7 @@ class OvertakenBacklogTest extends FloodFixture {
   }
 
   private void touch() {
-    var unused = client().requests().stats(QUEUE);
+    client().requests().stats(QUEUE);
   }
 
   private void assertFlagsAfterFailover(List<Long> delivered, int total) {
