@@ -119,15 +119,22 @@ final class SubscriptionQueue {
             exchange.routingKey(),
             selector == null ? Map.of() : Map.of(SELECTOR, selector.text()));
     VhostOperations operations = link.operations();
-    NewQueue queue =
-        new NewQueue(name, isDurable, false, !isDurable, Map.of(SOURCE_ID, sourceId(binding)));
     link.await(
         broker
             .refreshCatalog()
             .thenCompose(done -> deleteOther(binding, operations))
-            .thenCompose(done -> link.session.connection().queues().declareForProtocol(queue))
+            .thenCompose(
+                done -> link.session.connection().queues().declareForProtocol(queueFor(binding)))
             .thenCompose(declared -> queues.bind(binding).thenApply(done -> declared.queue())),
         then);
+  }
+
+  /** An operator may have changed the queue's arguments, and a client has no way to name them. */
+  private NewQueue queueFor(BindingDefinition binding) {
+    QueueDefinition known = broker.catalog().queue(owner.vhost(), name);
+    Map<String, Object> arguments = new HashMap<>(known == null ? Map.of() : known.arguments());
+    arguments.put(SOURCE_ID, sourceId(binding));
+    return new NewQueue(name, isDurable, false, !isDurable, arguments);
   }
 
   /**

@@ -21,11 +21,14 @@ import io.quorate.frontend.message.Amqp10Message;
 import io.quorate.frontend.server.FrontendServer;
 import io.quorate.frontend.server.TestBroker;
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.message.Completion;
 import io.quorate.raftqueue.api.message.Outcome;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -294,6 +297,22 @@ class Amqp10OutcomesTest extends Amqp10Conversation {
   void a_durable_subscription_of_an_earlier_release_learns_its_source() throws Exception {
     channel.queueDeclare("subscription/raw/link7", true, false, false, null);
     a_durable_subscription_keeps_its_backlog_when_only_an_added_binding_is_left();
+  }
+
+  @Test
+  void a_durable_subscription_resumes_after_a_strict_change_of_its_queue() throws Exception {
+    String subscription = "subscription/raw/link7";
+    leaveSubscriptionWithOneMessage();
+    QueueDefinition known = broker.queues().catalog().queue("/", subscription);
+    Map<String, Object> limited = new HashMap<>(known.arguments());
+    limited.put("x-max-length", 5);
+    broker.changeCatalog(CatalogChange.ChangeQueue.of(known, limited, true));
+
+    subscribeDurably("/exchanges/amq.direct/" + queue);
+
+    assertThat(channel.consumerCount(subscription)).isOne();
+    detach(7, false);
+    assertThat(channel.queueDelete(subscription).getMessageCount()).isOne();
   }
 
   private void leaveSubscriptionWithOneMessage() throws Exception {
