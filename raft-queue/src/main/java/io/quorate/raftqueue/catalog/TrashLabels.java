@@ -199,7 +199,14 @@ public final class TrashLabels {
   /** A queue that ends as its own declaration has asked is not missed while it is empty. */
   private static boolean isMeantToLast(QueueDefinition queue, @Nullable String user) {
     return queue.role() == QueueRole.ORDINARY
-        && (user != null || !(queue.autoDelete() || queue.arguments().containsKey("x-expires")));
+        && (user != null || !(queue.autoDelete() || expiresAsDeclared(queue)));
+  }
+
+  /** A time that a change has set can be a slip, like that of a policy. */
+  private static boolean expiresAsDeclared(QueueDefinition queue) {
+    return queue.arguments().get("x-expires") instanceof Number present
+        && queue.declaredArguments().get("x-expires") instanceof Number declared
+        && present.longValue() == declared.longValue();
   }
 
   /** Why the trash takes no deleted definitions at all; null if it does. */

@@ -259,6 +259,23 @@ class DefinitionTrashTest {
   }
 
   @Test
+  void aQueueThatExpiresByAChangeLeavesAnEntry() {
+    setLevel(5);
+    Map<String, Object> hour = Map.of("x-expires", 3_600_000);
+    changeAndExpire("added", Map.of(), hour);
+    changeAndExpire("lowered", hour, Map.of("x-expires", 3_600));
+    changeAndExpire("asDeclared", hour, Map.of("x-expires", 3_600_000L, "x-max-length", 1));
+
+    assertThat(names()).containsExactlyInAnyOrder("added", "lowered");
+  }
+
+  private void changeAndExpire(String name, Map<String, Object> from, Map<String, Object> to) {
+    long id = declare(name, from);
+    apply(new CatalogChange.ChangeQueue(id, from, to, false));
+    apply(new CatalogChange.DeleteQueue(id), null);
+  }
+
+  @Test
   void whatIsNotMeantToReturnLeavesNoEntry() {
     declareAndDelete("atLevel4");
     setLevel(5);
