@@ -130,12 +130,16 @@ final class Tombstones {
         : label;
   }
 
+  /** A queue that is too large loses its former arguments first, and then the present ones. */
   private static StoredQueue encode(QueueDefinition queue) {
-    StoredQueue whole = DefinitionCodec.encode(queue);
-    return whole.getSerializedSize() <= MAX_LABEL_BYTES / 2
-        ? whole
-        : DefinitionCodec.encode(
-            queue.withArguments(Map.of("x-queue-type", queue.type())).withFormer(null));
+    QueueDefinition present = queue.withFormer(null);
+    for (QueueDefinition form : List.of(queue, present)) {
+      StoredQueue stored = DefinitionCodec.encode(form);
+      if (stored.getSerializedSize() <= MAX_LABEL_BYTES / 2) {
+        return stored;
+      }
+    }
+    return DefinitionCodec.encode(present.withArguments(Map.of("x-queue-type", queue.type())));
   }
 
   /**

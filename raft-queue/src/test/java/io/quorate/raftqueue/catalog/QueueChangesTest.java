@@ -3,6 +3,7 @@ package io.quorate.raftqueue.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.log.v1.CatalogProposal;
+import io.quorate.log.v1.TrashLabel;
 import io.quorate.raftqueue.api.admin.Migrations;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogChange.ChangeQueue;
@@ -180,6 +181,19 @@ class QueueChangesTest {
 
     assertThat(catalog.settingsVersion()).isNotSameAs(version);
     assertThat(catalog.settings(older).maxLength()).isEqualTo(2);
+  }
+
+  @Test
+  void aChangeDoesNotCostALargeQueueItsArgumentsInTheTrash() {
+    String note = "x".repeat(200_000);
+    declare("q", Map.of("note", note));
+    assertThat(change("q", Map.of("note", note, LENGTH, 1))).isEmpty();
+    QueueDefinition queue = catalog.queue("/", "q");
+
+    TrashLabel label = catalog.read(state -> Tombstones.labelOfMessages(queue, state));
+
+    assertThat(DefinitionCodec.decode(label.getQueue()).arguments())
+        .containsOnlyKeys("note", LENGTH);
   }
 
   @Test
