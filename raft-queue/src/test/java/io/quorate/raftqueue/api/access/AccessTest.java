@@ -60,6 +60,18 @@ class AccessTest {
               "declare an existing queue with another key for its dead letters",
               a -> a.declareQueue("known", deadLetters("other")),
               List.of("configure known", "read known", "write e")),
+          new Row(
+              "change a queue whose transformation stays",
+              a -> a.changeQueue("q", Map.of("x-transform", "a"), Map.of("x-transform", "a")),
+              List.of("configure q")),
+          new Row(
+              "remove a transformation",
+              a -> a.changeQueue("q", Map.of("x-transform", "a"), Map.of()),
+              List.of("configure q", "read q")),
+          new Row(
+              "set a transformation, which displaces that of a policy",
+              a -> a.changeQueue("q", Map.of(), Map.of("x-transform", "a")),
+              List.of("configure q", "read q")),
           new Row("delete", a -> a.deleteQueue("q"), List.of("configure q")),
           new Row("bind", a -> a.bindQueue("q", "e", "k"), List.of("write q", "read e")),
           new Row("consume, get, purge", a -> a.readQueue("q"), List.of("read q")),

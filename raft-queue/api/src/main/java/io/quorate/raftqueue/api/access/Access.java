@@ -4,6 +4,7 @@ import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.InternalQueues;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
+import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.TransitQueue;
@@ -174,11 +175,16 @@ public final class Access {
 
   /**
    * Needs the rights for a new queue with these arguments, also if its dead-letter exchange stays:
-   * a lower limit sends the waiting messages there.
+   * a lower limit sends the waiting messages there. A transformation can hide parts of messages,
+   * also by displacing that of a policy, so only a reader may set, replace or remove one.
    */
-  public void changeQueue(String queue, Map<String, ?> arguments) {
+  public void changeQueue(String queue, Map<String, ?> from, Map<String, ?> to) {
     requireQueue(Right.CONFIGURE, queue);
-    requireDeadLetters(queue, arguments);
+    requireDeadLetters(queue, to);
+    String transformation = QueueArgument.TRANSFORMATION.label();
+    if (!Objects.equals(from.get(transformation), to.get(transformation))) {
+      requireQueue(Right.READ, queue);
+    }
   }
 
   private void requireDeadLetters(String queue, Map<String, ?> arguments) {

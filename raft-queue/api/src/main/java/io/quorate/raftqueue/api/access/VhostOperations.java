@@ -162,13 +162,13 @@ public final class VhostOperations {
 
   /** Finds a queue for a user who may configure it. Fails with NOT_FOUND. */
   public CompletableFuture<QueueDefinition> changeableQueue(String name) {
-    access.changeQueue(name, Map.of());
+    access.changeQueue(name, Map.of(), Map.of());
     return broker.refreshCatalog().thenCompose(refreshed -> findQueue(name));
   }
 
   /** Gives a queue other arguments. Completes with true. */
   public CompletableFuture<Boolean> changeQueue(String name, CatalogChange.ChangeQueue change) {
-    access.changeQueue(name, change.to());
+    access.changeQueue(name, change.from(), change.to());
     return change(change, true);
   }
 
