@@ -14,13 +14,10 @@ import io.quorate.raftqueue.api.message.DeliveryListener;
 import io.quorate.raftqueue.api.message.GetResult;
 import io.quorate.raftqueue.api.stats.LocalConsumers;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -43,7 +40,7 @@ final class ClientConsumer implements ConsumerHandle {
    * Unacknowledged messages: position and number of the reception at this node. A message can be
    * delivered again before its requeue is confirmed.
    */
-  private final NavigableMap<Long, Long> unacked = new TreeMap<>();
+  private final Map<Long, Long> unacked = new HashMap<>();
 
   /** Deliveries that the leader may still send, once it has received all credit. */
   long credit;
@@ -338,7 +335,11 @@ final class ClientConsumer implements ConsumerHandle {
 
   /** The receptions of messages; 0 for those that it does not have. */
   long[] receptions(long[] positions) {
-    return Arrays.stream(positions).map(position -> unacked.getOrDefault(position, 0L)).toArray();
+    long[] receptions = new long[positions.length];
+    for (int i = 0; i < positions.length; i++) {
+      receptions[i] = unacked.getOrDefault(positions[i], 0L);
+    }
+    return receptions;
   }
 
   boolean hasUnacked(long position, long reception) {

@@ -45,13 +45,11 @@ public final class AckBatch {
   /** Rejected or requeued messages of which a client has said the same. */
   record Returned(Kind kind, @Nullable Feedback feedback, long[] positions) {}
 
-  private record Remark(Kind kind, Feedback feedback) {}
-
   private final QueueRef queue;
   private final long consumerId;
   private final @Nullable Subscription consumer;
-  private final Positions[] kinds = {new Positions(), new Positions(), new Positions()};
-  private final Map<Remark, Positions> remarks = new HashMap<>();
+  private final Positions[] kinds = ofEachKind();
+  private final Map<Feedback, Positions[]> remarks = new HashMap<>();
 
   /**
    * @param consumerId identifies the consumer, or the {@code basic.get}, to the broker
@@ -91,11 +89,13 @@ public final class AckBatch {
   }
 
   void add(Kind kind, long position, @Nullable Feedback feedback) {
-    Positions positions =
-        feedback == null
-            ? kinds[kind.ordinal()]
-            : remarks.computeIfAbsent(new Remark(kind, feedback), key -> new Positions());
-    positions.add(position);
+    Positions[] alike =
+        feedback == null ? kinds : remarks.computeIfAbsent(feedback, key -> ofEachKind());
+    alike[kind.ordinal()].add(position);
+  }
+
+  private static Positions[] ofEachKind() {
+    return new Positions[] {new Positions(), new Positions(), new Positions()};
   }
 
   /** All but the acks, the oldest messages first; the batch forgets them. */
@@ -105,9 +105,11 @@ public final class AckBatch {
       return List.of();
     }
     List<Returned> all = new ArrayList<>();
-    all.add(new Returned(Kind.REJECT, null, take(Kind.REJECT)));
-    all.add(new Returned(Kind.REQUEUE, null, take(Kind.REQUEUE)));
-    remarks.forEach((key, some) -> all.add(new Returned(key.kind(), key.feedback(), some.take())));
+    for (Kind kind : List.of(Kind.REJECT, Kind.REQUEUE)) {
+      all.add(new Returned(kind, null, take(kind)));
+      remarks.forEach(
+          (feedback, alike) -> all.add(new Returned(kind, feedback, alike[kind.ordinal()].take())));
+    }
     remarks.clear();
     all.removeIf(some -> some.positions().length == 0);
     all.stream()
