@@ -172,6 +172,9 @@ class QueueChangeTest extends ThreeNodeFixture {
         .contains("there is no exchange 'nowhere'");
     assertThat(quorate.succeed(change + "--remove-argument max-length"))
         .contains("keeps its arguments", "no argument 'max-length'");
+    assertThat(quorate.succeed(change + "--argument x-queue-type=classic"))
+        .contains("keeps its arguments")
+        .doesNotContain("previous arguments");
     assertThat(quorate.fail(change + "--argument x-max-lenght=5")).contains("did you mean");
     assertThat(quorate.fail(change + "--argument x-max-priority=5")).contains("priority cannot");
     assertThat(quorate.fail(change + "--argument x-expires=5 --remove-argument x-expires"))

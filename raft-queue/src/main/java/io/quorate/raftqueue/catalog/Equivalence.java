@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.catalog;
 
+import io.quorate.raftqueue.api.catalog.FieldValues;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.TableValues;
 import java.util.ArrayList;
@@ -38,7 +39,7 @@ final class Equivalence {
     for (String name : names) {
       if (relevant.test(name)
           && (received.containsKey(name) != current.containsKey(name)
-              || !TableValues.same(received.get(name), current.get(name)))) {
+              || !FieldValues.same(received.get(name), current.get(name)))) {
         boolean both = received.containsKey(name) && current.containsKey(name);
         refuse(
             name,

@@ -15,7 +15,6 @@ import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.TableValues;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -138,24 +137,6 @@ public final class QueueArguments {
     return Refusals.precondition(
         "'%s' needs feature level 5: when all nodes run this release, run 'quorate cluster upgrade'"
             .formatted(name));
-  }
-
-  /**
-   * The arguments as redeclarations compare them: with the default queue type if they have no type,
-   * and with each fraction in one form, because each client has its own.
-   */
-  static Map<String, Object> comparable(Map<String, Object> arguments) {
-    Map<String, Object> comparable = new HashMap<>(arguments);
-    if (!arguments.containsKey(TYPE)) {
-      comparable.put(TYPE, QueueType.CLASSIC.label());
-    }
-    for (QueueArgument row : List.of(QueueArgument.RETRY_MULTIPLIER, QueueArgument.RETRY_JITTER)) {
-      Double fraction = row.validValues().fraction(arguments.get(row.label()));
-      if (fraction != null) {
-        comparable.put(row.label(), fraction);
-      }
-    }
-    return comparable;
   }
 
   /**
@@ -289,7 +270,7 @@ public final class QueueArguments {
 
   private static boolean isValid(Values valid, @Nullable Object value) {
     if (!valid.choices().isEmpty()) {
-      return valid.choices().stream().anyMatch(choice -> TableValues.same(choice, value));
+      return valid.choices().stream().anyMatch(choice -> FieldValues.same(choice, value));
     }
     if (valid.equals(Values.AGE)) {
       return value instanceof String text && StreamAge.parseMs(text) != StreamAge.INVALID;

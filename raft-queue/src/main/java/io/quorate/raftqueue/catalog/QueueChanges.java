@@ -3,15 +3,14 @@ package io.quorate.raftqueue.catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange.ChangeQueue;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareQueue;
 import io.quorate.raftqueue.api.catalog.ChangeCommand;
+import io.quorate.raftqueue.api.catalog.FieldValues;
 import io.quorate.raftqueue.api.catalog.QueueChangeRules;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
-import io.quorate.raftqueue.catalog.routing.TableValues;
 import java.util.Collection;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +27,7 @@ final class QueueChanges {
    */
   static ChangeQueue normalize(ChangeQueue change) {
     Map<String, Object> to = new LinkedHashMap<>(change.from());
-    for (String name : differing(change.from(), change.to())) {
+    for (String name : change.changedNames()) {
       if (change.to().containsKey(name)) {
         to.put(name, change.to().get(name));
       } else {
@@ -38,13 +37,6 @@ final class QueueChanges {
     return new ChangeQueue(change.id(), change.from(), to, change.isStrict());
   }
 
-  /** A queue without a type is a classic one, and the forms of a fraction are equal. */
-  static List<String> differing(Map<String, Object> some, Map<String, Object> others) {
-    return new Equivalence("")
-        .arguments(QueueArguments.comparable(some), QueueArguments.comparable(others), name -> true)
-        .differing();
-  }
-
   static Refused refusal(QueueDefinition queue, String obstacle) {
     return Refusals.precondition(
         "cannot change " + Refusals.queue(queue.vhost(), queue.name()) + ": " + obstacle);
@@ -52,15 +44,15 @@ final class QueueChanges {
 
   /** Why apply refuses a valid change; null if it does not. */
   static @Nullable Refused conflict(QueueDefinition queue, ChangeQueue change) {
-    return TableValues.same(queue.arguments(), change.from())
-            || TableValues.same(queue.arguments(), change.to())
+    return FieldValues.same(queue.arguments(), change.from())
+            || FieldValues.same(queue.arguments(), change.to())
         ? null
         : refusal(queue, "it was changed meanwhile; try again");
   }
 
   /** A repeated change keeps the previous arguments, which older programs still declare. */
   static QueueDefinition apply(QueueDefinition queue, ChangeQueue change) {
-    boolean isRepeated = TableValues.same(queue.arguments(), change.to());
+    boolean isRepeated = FieldValues.same(queue.arguments(), change.to());
     if (isRepeated && (!change.isStrict() || queue.previousArguments() == null)) {
       return queue;
     }

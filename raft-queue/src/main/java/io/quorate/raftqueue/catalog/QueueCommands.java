@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.catalog;
 
+import io.quorate.raftqueue.api.catalog.ArgumentForms;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareQueue;
 import io.quorate.raftqueue.api.catalog.CatalogResult;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
@@ -118,8 +119,8 @@ final class QueueCommands {
             current.durable() && !current.exclusive())
         .property("auto_delete", received.autoDelete(), current.autoDelete())
         .arguments(
-            QueueArguments.comparable(received.arguments()),
-            QueueArguments.comparable(current.arguments()),
+            ArgumentForms.comparable(received.arguments()),
+            ArgumentForms.comparable(current.arguments()),
             name ->
                 QueueArguments.isQueueProperty(
                     name, QueueType.of(current.arguments()), verdict, level));

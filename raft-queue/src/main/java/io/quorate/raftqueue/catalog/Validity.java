@@ -154,8 +154,7 @@ final class Validity {
     }
     QueueDefinition before = stored.withArguments(change.from());
     QueueDefinition after = stored.withArguments(change.to());
-    String obstacle =
-        QueueChangeRules.obstacle(before, QueueChanges.differing(change.from(), change.to()));
+    String obstacle = QueueChangeRules.obstacle(before, change.changedNames());
     if (obstacle != null) {
       return QueueChanges.refusal(before, obstacle);
     } else if (after.role() != before.role()) {

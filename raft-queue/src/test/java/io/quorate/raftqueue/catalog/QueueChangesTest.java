@@ -12,6 +12,7 @@ import io.quorate.raftqueue.api.catalog.DropLimits;
 import io.quorate.raftqueue.api.catalog.ExtraRoom;
 import io.quorate.raftqueue.api.catalog.MigrationParameter;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
+import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.TransitQueue;
@@ -194,6 +195,15 @@ class QueueChangesTest {
 
     assertThat(DefinitionCodec.decode(label.getQueue()).arguments())
         .containsOnlyKeys("note", LENGTH);
+  }
+
+  @Test
+  void anotherFormOfAValueIsNoChange() {
+    String multiplier = QueueArgument.RETRY_MULTIPLIER.label();
+    Map<String, Object> from = Map.of(multiplier, 1.5, LENGTH, 1, "x-expires", 5);
+    Map<String, Object> to = Map.of(multiplier, "1.5", LENGTH, 1L, "x-queue-type", "classic");
+
+    assertThat(new ChangeQueue(1, from, to, false).changedNames()).containsExactly("x-expires");
   }
 
   @Test

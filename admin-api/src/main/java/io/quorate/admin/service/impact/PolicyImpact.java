@@ -116,7 +116,7 @@ public final class PolicyImpact implements Definitions.Watcher {
         if (queue != null) {
           prospects.put(
               c.id(), new Impacts.Prospect(queue, policies.settings(queue.withArguments(c.to()))));
-          undoCommands.add(ChangeCommand.of(queue, QueueChange.namesIn(c), c.from()));
+          undoCommands.add(ChangeCommand.of(queue, c.changedNames(), c.from()));
         }
       } else if (change instanceof CatalogChange.DeleteQueue c) {
         prospects.remove(c.id()); // its messages count with its deletion

@@ -4,6 +4,7 @@ import io.quorate.admin.Structs;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.ArgumentChange;
 import io.quorate.admin.v1.ChangeQueueResponse;
+import io.quorate.raftqueue.api.catalog.ArgumentForms;
 import io.quorate.raftqueue.api.catalog.CatalogChange.ChangeQueue;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
@@ -17,7 +18,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.stream.Stream;
 
 /**
  * One request to give a queue other arguments.
@@ -91,20 +91,9 @@ public record QueueChange(
             services.executor());
   }
 
-  /** The names of the arguments that a change adds, removes, or gives other values. */
-  static List<String> namesIn(ChangeQueue change) {
-    return Stream.concat(change.from().keySet().stream(), change.to().keySet().stream())
-        .distinct()
-        .filter(
-            one ->
-                !Structs.value(change.from().get(one)).equals(Structs.value(change.to().get(one))))
-        .sorted()
-        .toList();
-  }
-
   private ChangeQueueResponse.Builder describe(QueueDefinition queue, ChangeQueue change) {
     ChangeQueueResponse.Builder response = ChangeQueueResponse.newBuilder();
-    for (String one : namesIn(change)) {
+    for (String one : change.changedNames()) {
       ArgumentChange.Builder entry = response.addChangesBuilder().setName(one);
       if (change.from().containsKey(one)) {
         entry.setFrom(Structs.value(change.from().get(one)));
@@ -120,7 +109,7 @@ public record QueueChange(
     }
     if (before != null
         && (isStrict || response.getChangesCount() > 0)
-        && !Structs.of(before).equals(Structs.of(change.to()))) {
+        && !ArgumentForms.differing(before, change.to()).isEmpty()) {
       response.setForgottenArguments(Structs.of(before));
     }
     return response;

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.catalog.routing;
 
+import io.quorate.raftqueue.api.catalog.FieldValues;
 import java.util.Map;
 
 /** The argument table of a binding, with the equality of {@link TableValues#same}. */
@@ -12,7 +13,7 @@ public final class Arguments {
 
   private Arguments(Map<String, Object> table) {
     this.table = table;
-    this.hash = TableValues.hash(table);
+    this.hash = FieldValues.hash(table);
   }
 
   /**
@@ -33,7 +34,7 @@ public final class Arguments {
     return this == other
         || (other instanceof Arguments that
             && hash == that.hash
-            && TableValues.same(table, that.table));
+            && FieldValues.same(table, that.table));
   }
 
   @Override

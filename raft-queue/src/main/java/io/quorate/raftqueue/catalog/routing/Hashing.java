@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.catalog.routing;
 
+import io.quorate.raftqueue.api.catalog.FieldValues;
 import org.jspecify.annotations.Nullable;
 
 /** 64-bit hashes that never change: every node and every release computes the same. */
@@ -21,7 +22,7 @@ final class Hashing {
     if (value == null) {
       return 0;
     }
-    return value instanceof String text ? of(text) : mix(TableValues.hash(value));
+    return value instanceof String text ? of(text) : mix(FieldValues.hash(value));
   }
 
   /** The finalizer of MurmurHash3. */

@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.catalog.routing;
 
+import io.quorate.raftqueue.api.catalog.FieldValues;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -76,7 +77,7 @@ public final class HeadersMatcher {
     if (field.value == null) {
       return value != null || headers.containsKey(field.name);
     }
-    return TableValues.same(field.value, value)
+    return FieldValues.same(field.value, value)
         || isEncoded(field.value, value)
         || isEncoded(value, field.value);
   }

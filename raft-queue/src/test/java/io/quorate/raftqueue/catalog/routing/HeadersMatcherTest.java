@@ -2,6 +2,7 @@ package io.quorate.raftqueue.catalog.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.raftqueue.api.catalog.FieldValues;
 import java.math.BigDecimal;
 import java.util.Arrays;
 import java.util.Date;
@@ -101,9 +102,9 @@ class HeadersMatcherTest {
             table("b", 2L, "a", (byte) 1));
     for (Object a : values) {
       for (Object b : values) {
-        assertThat(TableValues.same(a, b)).isEqualTo(TableValues.same(b, a));
-        if (TableValues.same(a, b)) {
-          assertThat(TableValues.hash(a)).isEqualTo(TableValues.hash(b));
+        assertThat(FieldValues.same(a, b)).isEqualTo(FieldValues.same(b, a));
+        if (FieldValues.same(a, b)) {
+          assertThat(FieldValues.hash(a)).isEqualTo(FieldValues.hash(b));
         }
       }
     }

@@ -82,6 +82,11 @@ public sealed interface CatalogChange {
     public static ChangeQueue of(QueueDefinition queue, Map<String, Object> to, boolean isStrict) {
       return new ChangeQueue(queue.ref().id(), queue.arguments(), to, isStrict);
     }
+
+    /** The sorted names of the arguments that it changes. Another form of a value is no change. */
+    public List<String> changedNames() {
+      return ArgumentForms.differing(from, to);
+    }
   }
 
   /**
