@@ -207,6 +207,14 @@ class QueueChangeTest extends ThreeNodeFixture {
     ConnectionFactory factory = new ConnectionFactory();
     factory.setUri("amqp://bob:secret@127.0.0.1:" + nodes.node(1).amqpPort());
     try (Connection oldProgram = factory.newConnection()) {
+      // Against a deletion, this declaration would bring the dead-letter exchange back.
+      assertThat(refusal(oldProgram, "team.jobs", old)).contains("read access");
+    }
+    api.succeed(
+        "PUT",
+        "permissions/%2F/bob",
+        "{'configure':'^team','write':'^amq.direct$','read':'^team'}");
+    try (Connection oldProgram = factory.newConnection()) {
       assertThat(refusal(oldProgram, "team.jobs", old)).isEmpty();
     }
   }

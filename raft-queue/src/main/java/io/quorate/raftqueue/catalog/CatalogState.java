@@ -308,7 +308,7 @@ final class CatalogState {
       return CommandResult.DONE;
     }
     QueueDefinition before = queue.definition();
-    QueueDefinition after = before.withArguments(command.arguments());
+    QueueDefinition after = QueueChanges.withOwnArguments(before, command.arguments());
     Refused refused = verdict.refusal();
     if (refused == null && !after.equals(before)) {
       requireVhost(after.vhost()).routes().redefine(queue, after);

@@ -51,7 +51,7 @@ final class ChangeChecks {
         CatalogProposal.newBuilder().setOperation(encodeSupported(complete));
     // Not in apply: heaps differ, and replicas must apply an entry alike.
     long memory = catalog.read(CatalogState::memory);
-    if (memory > maxBytes(complete) && isAddition(complete)) {
+    if (memory > maxBytes(complete) && catalog.read(s -> isAddition(s, complete))) {
       throw full(memory);
     }
     Verdict verdict = catalog.read(s -> Validity.judge(complete, s)).withNewName(newNameOf(change));
@@ -123,16 +123,21 @@ final class ChangeChecks {
     return hasReserve ? maxBytes + Math.min(maxBytes / 8, Long.MAX_VALUE - maxBytes) : maxBytes;
   }
 
-  private boolean isAddition(CatalogChange change) {
+  /** Whether a full catalog refuses the change. */
+  private static boolean isAddition(CatalogState state, CatalogChange change) {
     if (change instanceof CatalogChange.DeclareQueue c) {
-      return catalog.queue(c.vhost(), c.name()) == null;
+      Vhost vhost = state.vhosts().get(c.vhost());
+      return vhost == null || vhost.routes().queue(c.name()) == null;
     } else if (change instanceof CatalogChange.ChangeQueue c) {
       return TableValues.memory(c.to()) > TableValues.memory(c.from());
     } else if (change instanceof CatalogChange.DeclareExchange c) {
-      return catalog.exchange(c.exchange().vhost(), c.exchange().name()) == null;
+      Vhost vhost = state.vhosts().get(c.exchange().vhost());
+      return vhost == null || vhost.routes().exchange(c.exchange().name()) == null;
+    } else if (change instanceof CatalogChange.Bind c) {
+      Vhost vhost = state.vhosts().get(c.binding().vhost());
+      return vhost == null || !vhost.has(c.binding());
     }
-    return change instanceof CatalogChange.RestoreVhost
-        || (change instanceof CatalogChange.Bind c && !catalog.isBound(c.binding()));
+    return change instanceof CatalogChange.RestoreVhost;
   }
 
   /** See {@link LocalCatalog#check}. */
@@ -143,11 +148,13 @@ final class ChangeChecks {
     for (CatalogChange change : changes) {
       long before = copy.changes().count();
       long memory = copy.memory();
-      RefusedException refusal = refusal(copy, change);
+      CatalogChange complete = complete(copy, change);
+      boolean isFull = memory > maxBytes(complete) && isAddition(copy, complete);
+      RefusedException refusal = refusal(copy, complete, newNameOf(change));
       effects.add(
           new Effect(
               copy.changes().count() > before,
-              memory > maxBytes(bodyOf(change)) && copy.memory() > memory ? full(memory) : refusal,
+              isFull && refusal == null ? full(memory) : refusal,
               ties.of(bodyOf(change))));
     }
     return effects;
@@ -210,14 +217,14 @@ final class ChangeChecks {
         .toException();
   }
 
-  private @Nullable RefusedException refusal(CatalogState state, CatalogChange change) {
-    CatalogChange complete = complete(state, change);
+  private @Nullable RefusedException refusal(
+      CatalogState state, CatalogChange complete, @Nullable DefinitionName newName) {
     try {
       encodeSupported(complete);
     } catch (RefusedException e) {
       return e;
     }
-    Verdict verdict = judge(complete, state).withNewName(newNameOf(change));
+    Verdict verdict = judge(complete, state).withNewName(newName);
     return state.apply(state.appliedIndex(), complete, verdict)
             instanceof CommandResult.Refused refused
         ? refused.toException()

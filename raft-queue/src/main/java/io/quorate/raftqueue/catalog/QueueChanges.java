@@ -10,6 +10,7 @@ import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +62,22 @@ final class QueueChanges {
         .withFormer(
             new QueueDefinition.Former(
                 queue.declaredArguments(), change.isStrict() ? null : queue.arguments()));
+  }
+
+  /**
+   * The queue with the arguments in which the broker keeps its state. The broker may have read the
+   * others before a user changed them, so a changed queue keeps those that a user can change.
+   */
+  static QueueDefinition withOwnArguments(QueueDefinition queue, Map<String, Object> arguments) {
+    if (queue.former() == null) {
+      return queue.withArguments(arguments);
+    }
+    Map<String, Object> merged = new LinkedHashMap<>(queue.arguments());
+    merged.keySet().removeIf(name -> !QueueChangeRules.canChange(name));
+    Map<String, Object> own = new LinkedHashMap<>(arguments);
+    own.keySet().removeIf(QueueChangeRules::canChange);
+    merged.putAll(own);
+    return queue.withArguments(Collections.unmodifiableMap(merged));
   }
 
   /**

@@ -17,6 +17,7 @@ import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.TransitQueue;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -204,6 +205,33 @@ class QueueChangesTest {
     Map<String, Object> to = Map.of(multiplier, "1.5", LENGTH, 1L, "x-queue-type", "classic");
 
     assertThat(new ChangeQueue(1, from, to, false).changedNames()).containsExactly("x-expires");
+  }
+
+  @Test
+  void aFullCatalogRefusesOnlyAChangeThatAddsToTheArguments() {
+    catalog = new LocalCatalog(queue -> {}, 1);
+    catalog.apply(0, List.of(new CatalogChange.PutMembership(Membership.NONE.withLevel(5))));
+    catalog.apply(1, List.of(VerdictTest.queue("q", Map.of(LENGTH, 1))));
+    QueueDefinition queue = catalog.queue("/", "q");
+    ChangeQueue adding = ChangeQueue.of(queue, Map.of(LENGTH, 1, "x-expires", 5), false);
+    ChangeQueue removing = ChangeQueue.of(queue, Map.of(), false);
+
+    assertThat(catalog.check(List.of(adding)).get(0).refusal()).hasMessageContaining("is full");
+    assertThat(make(adding)).contains("is full");
+    assertThat(catalog.check(List.of(removing)).get(0).refusal()).isNull();
+    assertThat(make(removing)).isEmpty();
+  }
+
+  @Test
+  void theBrokersOwnArgumentsUndoNoChange() {
+    declare("q", Map.of("x-expires", 5));
+    long id = catalog.queue("/", "q").ref().id();
+    CatalogProposal late =
+        catalog.propose(new CatalogChange.PutQueueArguments(id, Map.of("x-expires", 5, "own", 1)));
+    change("q", Map.of(LENGTH, 2));
+
+    assertThat(apply(late)).isEmpty();
+    assertThat(catalog.queue("/", "q").arguments()).isEqualTo(Map.of(LENGTH, 2, "own", 1));
   }
 
   @Test

@@ -166,9 +166,7 @@ public final class Access {
       throw refused("declaration of the broker's own queue '" + queue + "'");
     }
     requireTransitSource(arguments);
-    if (existing == null
-        || !(hasSameDeadLetters(existing.arguments(), arguments)
-            || hasSameDeadLetters(existing.previousArguments(), arguments))) {
+    if (existing == null || !hasSameDeadLetters(existing.arguments(), arguments)) {
       requireDeadLetters(queue, arguments);
     }
   }
@@ -194,12 +192,13 @@ public final class Access {
     }
   }
 
-  /** The key counts too: the queue may be deleted just now, and then the new arguments apply. */
-  private static boolean hasSameDeadLetters(
-      @Nullable Map<String, ?> stored, Map<String, ?> arguments) {
-    return stored != null
-        && Stream.of("x-dead-letter-exchange", "x-dead-letter-routing-key")
-            .allMatch(name -> Objects.equals(arguments.get(name), stored.get(name)));
+  /**
+   * The queue may be deleted just now, and then the declared arguments apply. So the key counts
+   * too, and the previous arguments of a changed queue do not.
+   */
+  private static boolean hasSameDeadLetters(Map<String, ?> stored, Map<String, ?> arguments) {
+    return Stream.of("x-dead-letter-exchange", "x-dead-letter-routing-key")
+        .allMatch(name -> Objects.equals(arguments.get(name), stored.get(name)));
   }
 
   /** For a queue that the broker declares for the user: only its arguments need rights. */

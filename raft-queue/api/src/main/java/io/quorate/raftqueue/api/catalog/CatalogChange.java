@@ -90,8 +90,9 @@ public sealed interface CatalogChange {
   }
 
   /**
-   * Replaces the arguments in which the broker keeps its own state; a missing queue is no error.
-   * Its leader follows them when the queue is declared again ({@code Broker.redeclare}).
+   * Replaces the arguments in which the broker keeps its own state; a missing queue is no error. It
+   * undoes no {@link ChangeQueue}. The queue's leader follows them when the queue is declared again
+   * ({@code Broker.redeclare}).
    */
   record PutQueueArguments(long id, Map<String, Object> arguments) implements CatalogChange {}
 
