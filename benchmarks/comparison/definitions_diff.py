@@ -44,6 +44,7 @@ def _write(path: Path, size: int, max_length: int) -> Path:
     names = [f"queue-{i}" for i in range(size)]
     definitions = {
         "vhosts": [{"name": "/"}],
+        "exchanges": [{"vhost": "/", "name": "kept", "type": "direct"}],  # a file with nothing in a vhost cannot prune it
         "queues": [{"vhost": "/", "name": name, "type": "quorum", "arguments": {"x-max-length": max_length}} for name in names],
         "bindings": [{"vhost": "/", "source": "amq.direct", "destination": name, "routing_key": name} for name in names],
     }
@@ -62,7 +63,7 @@ def _time(cluster: Quorate, verb: str, file: Path, expected: str) -> float:
 
 def _measure(cluster: Quorate, directory: Path, size: int, rounds: int) -> Figures:
     same = _write(directory / "same.json", size, 1_000)
-    _time(cluster, "apply", same, f"Applied: {2 * size:,} added, 0 changed, 0 removed.")
+    _time(cluster, "apply", same, f"Applied: {2 * size + 1:,} added, 0 changed, 0 removed.")
     summary = "0 to add, {:,} to change, {:,} to remove. Nothing has changed."
     diffs = {
         "no difference": (same, "The cluster has all that the file says."),

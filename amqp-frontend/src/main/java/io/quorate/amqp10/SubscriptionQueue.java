@@ -12,6 +12,7 @@ import io.quorate.raftqueue.api.access.Access;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.raftqueue.api.access.VhostOperations;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import io.quorate.raftqueue.api.catalog.InternalQueues;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.message.DeleteCondition;
@@ -63,7 +64,7 @@ final class SubscriptionQueue {
         has(capabilities, "global") ? "" : Addresses.encode(connection.containerId()) + "/";
     String ofLink = has(capabilities, "shared") ? link.name().split("\\|", 2)[0] : link.name();
     this.name =
-        (isDurable ? "subscription/" : "volatile-subscription/")
+        (isDurable ? InternalQueues.AMQP_SUBSCRIPTION : "volatile-subscription/")
             + client
             + Addresses.encode(ofLink);
   }

@@ -5,6 +5,7 @@ import io.quorate.frontend.message.StompFormat;
 import io.quorate.frontend.wire.OctetText;
 import io.quorate.raftqueue.api.access.QueueDeclarations.Declared;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
+import io.quorate.raftqueue.api.catalog.InternalQueues;
 import io.quorate.stomp.Destination.Kind;
 import java.nio.ByteBuffer;
 import java.util.Base64;
@@ -20,7 +21,7 @@ final class Queues {
 
   static final String NAME = "x-queue-name";
 
-  private static final String PREFIX = "stomp-subscription-";
+  private static final String PREFIX = InternalQueues.STOMP_SUBSCRIPTION;
   private static final int MAX_REMEMBERED = 4_096;
 
   /** RabbitMQ's choice. Other headers of a SEND belong to its message alone. */

@@ -212,4 +212,15 @@ record Definition(Key key, CatalogChange change, int line, @Nullable QueueDefini
     }
     return fallbacks;
   }
+
+  /** The queues and exchanges to which its settings send messages. */
+  List<Resource> targets() {
+    List<Resource> targets = new ArrayList<>(fallbacks().values());
+    PolicyDefinition policy = policy();
+    if (policy != null
+        && policy.settings().get(PolicyDefinition.HISTORY_STREAM) instanceof String stream) {
+      targets.add(new Resource(key.vhost(), true, stream));
+    }
+    return targets;
+  }
 }

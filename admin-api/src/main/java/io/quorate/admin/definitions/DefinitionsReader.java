@@ -15,7 +15,6 @@ import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
-import io.quorate.raftqueue.api.catalog.InternalQueues;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueArgument;
@@ -57,9 +56,6 @@ final class DefinitionsReader {
 
   static final String PROTECTED = "protected_from_deletion";
 
-  /** Queues and exchanges that brokers and clients create by themselves. */
-  private static final String RESERVED = "amq.";
-
   /** Without a virtual host in the files of a single one. */
   private static final Set<String> OF_VHOSTS =
       Set.of("parameters", "policies", "queues", "exchanges", "bindings");
@@ -68,7 +64,12 @@ final class DefinitionsReader {
   private static final Set<String> RESTRICTING =
       Set.of("vhosts", "topic_permissions", "parameters", "policies");
 
-  private static final String INTERNAL = " is left out: the broker declares it when it needs it";
+  /** Why a file cannot declare the queues and exchanges of these owners. */
+  private static final Map<Owner, String> LEFT_OUT =
+      Map.of(
+          Owner.VHOST, "every virtual host has its own",
+          Owner.CONNECTION, "a client declares it when it needs it",
+          Owner.BROKER, "the broker declares it when it needs it");
 
   /** How RabbitMQ writes a value that is not set. */
   static final String UNDEFINED = "undefined";
@@ -103,6 +104,7 @@ final class DefinitionsReader {
   private int ofOtherVhosts;
   private int globalParameters;
   private boolean isOfOneVhost;
+  private boolean isApply;
 
   /**
    * @param vhost null for the whole cluster
@@ -118,11 +120,13 @@ final class DefinitionsReader {
   /**
    * Reads a file.
    *
-   * @param isStrict whether it must have no repeated field, and no unknown one at its top level
+   * @param isApply whether people keep the file. It must then have no repeated field and no unknown
+   *     one at its top level, and its {@link ClientDefinitions} are left out
    * @return its definitions, by kind
    * @throws IllegalArgumentException if it has no definitions
    */
-  List<Definition> read(Reader file, boolean isStrict) throws IOException {
+  List<Definition> read(Reader file, boolean isApply) throws IOException {
+    this.isApply = isApply;
     StringWriter whole = new StringWriter();
     file.transferTo(whole);
     String text = whole.toString();
@@ -136,8 +140,9 @@ final class DefinitionsReader {
               + JsonSyntax.explain(text, e),
           e);
     }
-    if (isStrict) {
+    if (isApply) {
       requireUnambiguous(text);
+      ClientDefinitions.removeFrom(definitions, broker.catalog(), report);
     }
     forLater("vhosts", this::readVhost);
     if (vhost != null && lacksRuleOfWriter(known(vhost))) {
@@ -176,6 +181,14 @@ final class DefinitionsReader {
   /** Whether a broker has written the file that {@link #read} has read: it names a version. */
   boolean isExport() {
     return !version.isEmpty();
+  }
+
+  /**
+   * Whether the file counts as free of mistakes, since a broker had all that it says. The file of
+   * an apply keeps the version of the export with which it began, but people have edited it since.
+   */
+  boolean isUnedited() {
+    return isExport() && !isApply;
   }
 
   /** A merge can repeat a field, and a section that is not read would look empty to pruning. */
@@ -286,7 +299,7 @@ final class DefinitionsReader {
    */
   private void judge(String subject, List<Slip> slips) {
     for (Slip slip : slips) {
-      if (slip.isRefused() && !isExport()) {
+      if (slip.isRefused() && !isUnedited()) {
         throw new IllegalArgumentException(slip.text());
       }
       report.addWarning(Definition.withLine(subject + ": " + slip.text(), line));
@@ -473,13 +486,17 @@ final class DefinitionsReader {
             item.flag("internal", false),
             item.item("arguments").table());
     String text = "exchange '%s' in vhost '%s'".formatted(exchange.name(), exchange.vhost());
-    if (exchange.name().isEmpty() || exchange.name().startsWith(RESERVED)) {
-      report.addWarning(text + " is left out: every virtual host has its own");
-    } else if (InternalQueues.isOwnExchange(exchange)) {
-      report.addWarning(text + INTERNAL);
-    } else {
+    if (admits(Owner.of(exchange), text)) {
       add(new CatalogChange.DeclareExchange(exchange));
     }
+  }
+
+  /** Warns of a queue or an exchange that a file cannot declare. */
+  private boolean admits(Owner owner, String subject) {
+    if (!owner.isExported()) {
+      report.addWarning(subject + " is left out: " + LEFT_OUT.get(owner));
+    }
+    return owner.isExported();
   }
 
   private void readQueue(JsonItem item) {
@@ -492,12 +509,7 @@ final class DefinitionsReader {
     if (queue.isClassic()) {
       classicQueues.put(List.of(in, name), queue);
     }
-    if (name.startsWith(RESERVED)) {
-      report.addWarning(text + " is left out: a client declares it when it needs it");
-      return;
-    }
-    if (!QueueRole.of(name, queue.arguments()).has(QueueRole.Rule.IS_EXPORTED)) {
-      report.addWarning(text + INTERNAL);
+    if (!admits(Owner.ofQueue(name, false, queue.autoDelete(), queue.arguments()), text)) {
       return;
     }
     NewQueue declared =

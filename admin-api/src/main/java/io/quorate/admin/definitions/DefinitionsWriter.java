@@ -6,14 +6,13 @@ import com.google.gson.JsonElement;
 import com.google.gson.TypeAdapter;
 import com.google.gson.stream.JsonWriter;
 import io.quorate.admin.Json;
+import io.quorate.admin.definitions.Definition.Resource;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
-import io.quorate.raftqueue.api.catalog.InternalQueues;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
-import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
@@ -37,9 +36,6 @@ import org.jspecify.annotations.Nullable;
 final class DefinitionsWriter {
 
   static final String PRODUCT = "Quorate";
-
-  /** Names of exchanges and queues that clients cannot declare. */
-  private static final String RESERVED = "amq.";
 
   private static final Comparator<BindingDefinition> BINDINGS =
       Comparator.comparing(BindingDefinition::source)
@@ -99,8 +95,8 @@ final class DefinitionsWriter {
     writeQueues();
     out.name("exchanges").beginArray();
     for (VhostDefinition one : vhosts) {
-      for (ExchangeDefinition exchange : catalog.listedExchanges(one.name())) {
-        if (!exchange.name().isEmpty() && !exchange.name().startsWith(RESERVED)) {
+      for (ExchangeDefinition exchange : catalog.exchanges(one.name())) {
+        if (Owner.of(exchange).isExported()) {
           write(exchange);
         }
       }
@@ -110,7 +106,8 @@ final class DefinitionsWriter {
     for (VhostDefinition one : vhosts) {
       for (BindingDefinition binding :
           catalog.bindings(one.name()).stream().sorted(BINDINGS).toList()) {
-        if (isExported(binding)) {
+        if (hasExportedBindings(Resource.sourceOf(binding))
+            && hasExportedBindings(Resource.destinationOf(binding))) {
           write(binding);
         }
       }
@@ -306,7 +303,7 @@ final class DefinitionsWriter {
     List<QueueDefinition> queues = new ArrayList<>(catalog.queues());
     queues.sort(Comparator.comparing(QueueDefinition::vhost).thenComparing(QueueDefinition::name));
     for (QueueDefinition queue : queues) {
-      if (isChosen(queue.vhost()) && isExported(queue)) {
+      if (isChosen(queue.vhost()) && Owner.of(queue).isExported()) {
         out.beginObject();
         writeVhost(queue.vhost());
         out.name("name").value(queue.name());
@@ -319,20 +316,9 @@ final class DefinitionsWriter {
     out.endArray();
   }
 
-  /** Exclusive and server-named queues belong to a client, and internal ones to the broker. */
-  private static boolean isExported(@Nullable QueueDefinition queue) {
-    return queue != null
-        && !queue.exclusive()
-        && !queue.name().startsWith(RESERVED)
-        && queue.has(QueueRole.Rule.IS_EXPORTED);
-  }
-
-  private boolean isExported(BindingDefinition binding) {
-    return !InternalQueues.isOwnExchange(catalog.exchange(binding.vhost(), binding.source()))
-        && (binding.toQueue()
-            ? isExported(catalog.queue(binding.vhost(), binding.destination()))
-            : !InternalQueues.isOwnExchange(
-                catalog.exchange(binding.vhost(), binding.destination())));
+  private boolean hasExportedBindings(Resource end) {
+    Owner owner = Owner.find(catalog, end);
+    return owner != null && owner.hasExportedBindings();
   }
 
   private void write(ExchangeDefinition exchange) throws IOException {

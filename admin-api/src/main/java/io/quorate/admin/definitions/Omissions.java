@@ -27,6 +27,7 @@ final class Omissions {
   private final Set<Resource> declared = new HashSet<>();
   private final Set<Resource> reportedAsLacking = new HashSet<>();
   private final boolean isExport;
+  private final boolean isUnedited;
   private final List<Definition> policies = new ArrayList<>();
 
   /**
@@ -43,6 +44,7 @@ final class Omissions {
     this.report = report;
     this.resources = new HashSet<>(reader.leftOut());
     this.isExport = reader.isExport();
+    this.isUnedited = reader.isUnedited();
   }
 
   /**
@@ -65,13 +67,13 @@ final class Omissions {
 
   /**
    * Whether a binding lacks an end because that is left out, or belongs to a client or a broker.
-   * Otherwise the file has a mistake. An export has none: {@code rabbitmqctl} writes the bindings
-   * of exclusive queues without those queues.
+   * Otherwise the file has a mistake. An unedited export has none: {@code rabbitmqctl} writes the
+   * bindings of exclusive queues without those queues.
    */
   boolean explains(CatalogChange change) {
     BindingDefinition binding = change instanceof CatalogChange.Bind c ? c.binding() : null;
     return binding != null
-        && (isExport
+        && (isUnedited
             || isLeftOut(Resource.sourceOf(binding))
             || isLeftOut(Resource.destinationOf(binding)));
   }
@@ -90,7 +92,7 @@ final class Omissions {
   private boolean isUnknown(Resource exchange) {
     return !declared.contains(exchange)
         && !resources.contains(exchange)
-        && !exchange.name().startsWith("amq.")
+        && !isReserved(exchange)
         && catalog.exchange(exchange.vhost(), exchange.name()) == null;
   }
 
@@ -101,8 +103,11 @@ final class Omissions {
             : catalog.exchange(end.vhost(), end.name()) != null;
     return !exists
         && (resources.contains(end)
-            || (end.name().startsWith("amq.")
-                && (end.isQueue() || end.name().startsWith("amq.rabbitmq."))));
+            || (isReserved(end) && (end.isQueue() || end.name().startsWith("amq.rabbitmq."))));
+  }
+
+  private static boolean isReserved(Resource resource) {
+    return !Owner.ofName(resource).isExported();
   }
 
   /** Reports each omitted part that the imported definitions need. */

@@ -4,10 +4,10 @@ import io.quorate.admin.definitions.Definition.Resource;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
-import io.quorate.raftqueue.api.catalog.InternalQueues;
+import io.quorate.raftqueue.api.catalog.MigrationParameter;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
-import io.quorate.raftqueue.api.catalog.QueueRole;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -21,11 +21,10 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The part of the {@link Planner} that removes what a file lacks. For one plan. */
 final class Pruning {
-
-  private static final String RESERVED = "amq.";
 
   /** The lowest policy goes first, or it would apply for a moment in place of a higher one. */
   private static final Comparator<Definition> ORDER =
@@ -34,14 +33,22 @@ final class Pruning {
           .thenComparing(one -> one.key().vhost())
           .thenComparing(one -> one.key().name());
 
+  /** A download that has failed, or the file of another cluster, must not empty a virtual host. */
+  private static final String UNDESCRIBED =
+      "it cannot be pruned by a file that has nothing in it: expected a queue, an exchange, a binding or a policy";
+
   private final Predicate<Definition.Key> isChosen;
   private final Set<Definition.Key> inFile = new HashSet<>();
+  private final List<Definition> present;
   private final List<Definition> lacking;
+
+  /** The virtual hosts in which the file has something of a kind that can be pruned. */
+  private final Set<String> described = new HashSet<>();
 
   /** The queues and exchanges of both sets, as the cluster has them if it does. */
   private final Map<Resource, Definition> resources = new HashMap<>();
 
-  /** For each queue and exchange that the file names, a definition that does so. */
+  /** For each queue and exchange that a definition which stays names, one such definition. */
   private final Map<Resource, Definition> users = new HashMap<>();
 
   private final Set<Resource> removed = new HashSet<>();
@@ -55,9 +62,13 @@ final class Pruning {
 
   Pruning(List<Definition> present, List<Definition> wanted, Predicate<Definition.Key> isChosen) {
     this.isChosen = isChosen;
+    this.present = present;
     for (Definition one : wanted) {
       inFile.add(one.key());
-      one.fallbacks().values().forEach(exchange -> users.putIfAbsent(exchange, one));
+      if (isPrunable(one)) {
+        described.add(one.key().vhost());
+      }
+      noteTargets(one);
       BindingDefinition binding = one.binding();
       if (binding != null) {
         users.putIfAbsent(Resource.sourceOf(binding), one);
@@ -72,7 +83,8 @@ final class Pruning {
   }
 
   List<Step> steps() {
-    lacking.forEach(this::chooseResource);
+    lacking.stream().filter(one -> !isUnwanted(one)).forEach(this::noteTargets);
+    chooseResources();
     Set<Resource> sources = chooseBindings();
     renew(removeUnused(sources));
     for (Definition one : lacking) {
@@ -82,7 +94,7 @@ final class Pruning {
         steps.add(Step.removal(one, null)); // the trash keeps it with that end
       } else if (binding != null && unbound.contains(one.key())) {
         steps.add(Step.removal(one, binding.toUnbind()));
-      } else if (policy != null && !policy.operator() && isChosen.test(one.key())) {
+      } else if (policy != null && isUnwanted(one)) {
         steps.add(
             Step.removal(
                 one, new CatalogChange.DeletePolicy(policy.vhost(), policy.name(), false)));
@@ -90,7 +102,44 @@ final class Pruning {
         steps.add(Step.removal(one, deletionOf(one)));
       }
     }
-    return steps;
+    return withinAllowedVhosts();
+  }
+
+  /** One refusal takes the place of all steps in a virtual host where nothing may be pruned. */
+  private List<Step> withinAllowedVhosts() {
+    ParameterDefinition migration = findMigration();
+    Map<String, List<Step>> byVhost = new HashMap<>();
+    for (Step step : steps) {
+      byVhost.computeIfAbsent(step.definition().key().vhost(), key -> new ArrayList<>()).add(step);
+    }
+    List<Step> allowed = new ArrayList<>();
+    for (Definition one : present) {
+      String vhost = one.key().vhost();
+      List<Step> own = one.kind() == Definition.Kind.VHOSTS ? byVhost.get(vhost) : null;
+      if (own == null) {
+        continue;
+      }
+      if (!described.contains(vhost)) {
+        allowed.add(Step.refusal(one, UNDESCRIBED));
+      } else if (MigrationParameter.isUnderWay(migration, vhost)) {
+        // The migration copies what RabbitMQ's clients declare, and passes deletions on to them.
+        allowed.add(Step.refusal(one, "it cannot be pruned while it is being migrated"));
+      } else {
+        allowed.addAll(own);
+      }
+    }
+    return allowed;
+  }
+
+  private @Nullable ParameterDefinition findMigration() {
+    for (Definition one : present) {
+      if (one.change() instanceof CatalogChange.PutParameter put
+          && put.parameter().vhost().isEmpty()
+          && put.parameter().component().equals(MigrationParameter.NAME)) {
+        return put.parameter();
+      }
+    }
+    return null;
   }
 
   private static CatalogChange deletionOf(Definition one) {
@@ -100,34 +149,57 @@ final class Pruning {
         : new CatalogChange.DeleteQueue(queue.ref().id());
   }
 
-  private void chooseResource(Definition one) {
-    Resource resource = one.declared();
-    if (resource == null
-        || resource.name().isEmpty()
-        || resource.name().startsWith(RESERVED)
-        || isOfClientOrBroker(one)
-        || !isChosen.test(one.key())) {
-      return;
-    }
-    Definition user = users.get(resource);
-    if (user == null) {
-      removed.add(resource);
-    } else {
-      steps.add(Step.refusal(one, "the file lacks it, but the " + user.name() + " needs it"));
+  private static boolean isPrunable(Definition one) {
+    PolicyDefinition policy = one.policy();
+    return policy == null
+        ? one.binding() != null || (one.declared() != null && Owner.of(one) == Owner.USER)
+        : !policy.operator();
+  }
+
+  /** Whether the caller wants a definition removed that the file lacks. */
+  private boolean isUnwanted(Definition one) {
+    return isPrunable(one) && isChosen.test(one.key());
+  }
+
+  private void noteTargets(Definition one) {
+    one.targets().forEach(target -> users.putIfAbsent(target, one));
+  }
+
+  private void chooseResources() {
+    Map<Resource, Definition> feeding = findFeedingBindings();
+    for (Definition one : lacking) {
+      Resource resource = one.declared();
+      if (resource != null && isUnwanted(one)) {
+        Definition user = users.getOrDefault(resource, feeding.get(resource));
+        if (user == null) {
+          removed.add(resource);
+        } else {
+          refuse(one, "the file lacks it", user);
+        }
+      }
     }
   }
 
   /**
-   * These come and go with their clients, so no file is expected to have them or their bindings.
+   * For each exchange, a binding to a destination of which neither the file nor the pattern speaks.
+   * Its readers would get no more messages, and no error either.
    */
-  private static boolean isOfClientOrBroker(Definition one) {
-    QueueDefinition queue = one.queue();
-    return queue == null
-        ? InternalQueues.isOwnExchange(one.exchange())
-        : queue.exclusive()
-            || queue.autoDelete()
-            || queue.name().startsWith(RESERVED)
-            || queue.role() != QueueRole.ORDINARY;
+  private Map<Resource, Definition> findFeedingBindings() {
+    Map<Resource, Definition> feeding = new HashMap<>();
+    for (Definition one : lacking) {
+      BindingDefinition binding = one.binding();
+      if (binding != null) {
+        Resource destination = Resource.destinationOf(binding);
+        if (!isInFile(destination) && !(isManaged(destination) && isUnwanted(one))) {
+          feeding.putIfAbsent(Resource.sourceOf(binding), one);
+        }
+      }
+    }
+    return feeding;
+  }
+
+  private void refuse(Definition one, String cause, Definition user) {
+    steps.add(Step.refusal(one, "%s, but the %s needs it".formatted(cause, user.name())));
   }
 
   /** Returns the exchanges that lose a binding. */
@@ -141,7 +213,7 @@ final class Pruning {
       if (hasRemovedEnd(binding)
           || (isManaged(Resource.sourceOf(binding))
               && isManaged(Resource.destinationOf(binding))
-              && isChosen.test(one.key()))) {
+              && isUnwanted(one))) {
         unbound.add(one.key());
         sources.add(Resource.sourceOf(binding));
       } else {
@@ -153,7 +225,7 @@ final class Pruning {
 
   private boolean isManaged(Resource end) {
     Definition one = resources.get(end);
-    return one != null && (inFile.contains(one.key()) || !isOfClientOrBroker(one));
+    return one != null && Owner.of(one).hasAppliedBindings();
   }
 
   private boolean hasRemovedEnd(BindingDefinition binding) {
@@ -172,17 +244,20 @@ final class Pruning {
    * An auto-delete exchange would vanish with its last binding. The plan removes it, so that a diff
    * shows it and the trash keeps it.
    *
-   * @return those of them that the file needs
+   * @return those of them that the file has
    */
   private Deque<Resource> removeUnused(Set<Resource> sources) {
     Deque<Resource> needed = new ArrayDeque<>();
     Deque<Resource> unused = new ArrayDeque<>(sources.stream().filter(this::vanishes).toList());
     for (Resource next = unused.poll(); next != null; next = unused.poll()) {
-      if (users.containsKey(next) || inFile.contains(definitionOf(next).key())) {
+      Definition user = users.get(next);
+      if (isInFile(next)) {
         needed.add(next);
-      } else {
+      } else if (user == null) {
         removed.add(next);
         detach(next, unused);
+      } else if (!isUnwanted(definitionOf(next))) { // otherwise it is refused already
+        refuse(definitionOf(next), "it would go with its last binding", user);
       }
     }
     return needed;
@@ -215,6 +290,11 @@ final class Pruning {
         && exchange.autoDelete()
         && !removed.contains(source)
         && outgoing.getOrDefault(source, 0) == 0;
+  }
+
+  private boolean isInFile(Resource resource) {
+    Definition one = resources.get(resource);
+    return one != null && inFile.contains(one.key());
   }
 
   private Definition definitionOf(Resource resource) {

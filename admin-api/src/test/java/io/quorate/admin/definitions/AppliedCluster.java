@@ -19,7 +19,22 @@ final class AppliedCluster {
       new Definitions(cluster.broker, AcceptingBridges.INSTANCE, Runnable::run);
 
   Plan plan(String file, @Nullable String prune) {
-    return definitions.planApply(new StringReader(file.replace('\'', '"')), null, prune).join();
+    return plan(file, null, prune);
+  }
+
+  Plan plan(String file, @Nullable String vhost, @Nullable String prune) {
+    return definitions.planApply(readerOf(file), vhost, prune).join();
+  }
+
+  /** An import also declares what belongs to clients. */
+  AppliedCluster load(String file) {
+    Definitions.Options options = new Definitions.Options(null, false, false);
+    assertThat(definitions.importFrom(readerOf(file), options).join().refused()).isEmpty();
+    return this;
+  }
+
+  private static StringReader readerOf(String file) {
+    return new StringReader(file.replace('\'', '"'));
   }
 
   DefinitionsDiff diff(String file, @Nullable String prune) {

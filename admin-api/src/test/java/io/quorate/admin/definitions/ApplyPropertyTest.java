@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ApplyPropertyTest {
 
   private static final List<String> VHOSTS = List.of("/", "shop");
+  private static final String SOME = "[024]$";
 
   static LongStream seeds() {
     return LongStream.range(0, 40);
@@ -32,8 +34,10 @@ class ApplyPropertyTest {
     Random random = new Random(seed);
     String first = generate(random, random);
     String second = generate(random, random);
-    String prune = new String[] {ALL, ALL, "[024]$", null}[random.nextInt(4)];
+    String drawn = new String[] {ALL, ALL, SOME, null}[random.nextInt(4)];
     AppliedCluster whole = new AppliedCluster().apply(first, null);
+    // A pattern can choose an exchange that feeds a queue which it spares.
+    String prune = whole.plan(second, drawn).isRefused() && SOME.equals(drawn) ? ALL : drawn;
     int steps = whole.plan(second, prune).changes().size();
     whole.apply(second, prune).assertEqualTo(second, prune);
     String expected = whole.export();
@@ -48,9 +52,31 @@ class ApplyPropertyTest {
       assertThatThrownBy(() -> cut.apply(second, prune)).hasMessageContaining("apply stopped");
       cut.cluster.isLost = sent -> false;
       cut.apply(second, prune).assertEqualTo(second, prune);
-      if (!"[024]$".equals(prune)) {
+      if (!SOME.equals(prune)) {
         assertThat(cut.export()).as("cut at step %d", step).isEqualTo(expected);
       }
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aPatternIsRefusedOrLeavesTheRoutesOfTheQueuesThatItSpares(long seed) {
+    Random random = new Random(seed);
+    AppliedCluster used = new AppliedCluster().apply(generate(random, random), null);
+    String file = generate(random, random);
+    AppliedCluster fresh = new AppliedCluster().apply(file, null);
+    List<BindingDefinition> spared =
+        VHOSTS.stream()
+            .flatMap(vhost -> used.cluster.catalog.bindings(vhost).stream())
+            .filter(one -> one.destination().matches("q[13]"))
+            .filter(one -> fresh.cluster.catalog.queue(one.vhost(), one.destination()) == null)
+            .toList();
+
+    List<String> refused = used.diff(file, SOME).getRefusedList();
+
+    assertThat(refused).allMatch(text -> text.matches(".*but the binding of .* needs it"));
+    if (refused.isEmpty()) {
+      assertThat(spared).allMatch(used.apply(file, SOME).cluster.catalog::isBound);
     }
   }
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 class PlannerTest {
 
-  private static final String ROOT = "{'vhosts': [{'name': '/'}]}";
+  private static final String ROOT = file("'exchanges': [{$, 'name': 'root', 'type': 'topic'}]");
 
   private final AppliedCluster target = new AppliedCluster();
 
@@ -163,21 +163,20 @@ class PlannerTest {
 
   @Test
   void pruningSparesWhatBelongsToClientsOperatorsAndOtherVirtualHosts() {
-    target.apply(
+    target.load(
         file(
             "'vhosts': [{'name': 'other'}]",
             "'users': [{'name': 'u'}]",
             "'queues': [{'vhost': 'other', 'name': 'q'}, {$, 'name': 'a', 'auto_delete': true}]",
             "'bindings': [{$, 'source': 'amq.topic', 'destination': 'a'}]",
-            "'parameters': [{$, 'component': 'operator_policy', 'name': 'cap', 'value': {'pattern': '', 'definition': {'max-length': 1}}}]"),
-        null);
+            "'parameters': [{$, 'component': 'operator_policy', 'name': 'cap', 'value': {'pattern': '', 'definition': {'max-length': 1}}}]"));
     declare("exclusive", true, Map.of());
     declare("amq.gen-1", false, Map.of());
     declare("mqtt-subscription-device", false, Map.of());
     declare("plain", false, Map.of());
 
     assertThat(steps(target.diff(ROOT, ALL)))
-        .containsExactly("remove binding plain", "remove queue plain");
+        .containsExactly("add exchange root", "remove binding plain", "remove queue plain");
     assertThat(target.apply(ROOT, ALL).cluster.catalog.queues())
         .extracting(QueueDefinition::name)
         .hasSize(5)

@@ -11,6 +11,7 @@ import io.quorate.bridge.federation.Trail.Place;
 import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.InternalQueues;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -74,7 +75,7 @@ record ExchangeLink(
 
   /** As RabbitMQ names it, so a cluster that takes the place of one finds its messages. */
   String bufferName() {
-    String name = "federation: " + upstreamName() + " -> " + cluster;
+    String name = InternalQueues.FEDERATION + upstreamName() + " -> " + cluster;
     if (!upstream.vhost().equals(exchange.vhost())) {
       return name + ":" + exchange.vhost() + ":" + exchange.name();
     }

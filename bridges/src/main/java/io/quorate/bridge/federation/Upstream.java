@@ -3,6 +3,7 @@ package io.quorate.bridge.federation;
 import io.quorate.bridge.BridgeSpec;
 import io.quorate.bridge.Keys;
 import io.quorate.bridge.net.BridgeUri;
+import io.quorate.raftqueue.api.catalog.InternalQueues;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import java.time.Duration;
 import java.util.HashMap;
@@ -34,7 +35,7 @@ record Upstream(
     BridgeSpec.Options options) {
 
   /** The argument of the queues and exchanges that a link declares for itself. */
-  static final String PURPOSE = "x-internal-purpose";
+  static final String PURPOSE = InternalQueues.PURPOSE;
 
   private static final int MAX_PREFETCH = 65_535;
   private static final long MAX_MS = 315_360_000_000L;

@@ -6,6 +6,7 @@ import io.quorate.bridge.PlainTables;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.ExtraRoom;
+import io.quorate.raftqueue.api.catalog.InternalQueues;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -25,7 +26,7 @@ record Topology(
     Set<BindingDefinition> bindings) {
 
   /** Of the twins in both brokers, and of the exchanges through which queues push. */
-  static final String OWN_PREFIX = "quorate.migration.";
+  static final String OWN_PREFIX = InternalQueues.MIGRATION;
 
   private static final String TWIN_OF = "x-twin-of";
   private static final String RESERVE_OF = "x-reserve-of";
@@ -140,7 +141,7 @@ record Topology(
               name,
               "x-queue-type",
               "classic",
-              "x-internal-purpose",
+              InternalQueues.PURPOSE,
               "migration",
               "x-expires",
               TWIN_EXPIRES_MS);

@@ -19,6 +19,7 @@ import io.quorate.frontend.message.PropertyNames;
 import io.quorate.frontend.message.PublishedMessage;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.admin.MoveShovel;
+import io.quorate.raftqueue.api.catalog.InternalQueues;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -227,10 +228,10 @@ final class ShovelReader {
     if (!parameter.vhost().equals("/")) {
       owner += ":" + parameter.vhost();
     }
-    String name = "shovel: " + parameter.name() + " -> " + owner;
+    String name = InternalQueues.SHOVEL + parameter.name() + " -> " + owner;
     return name.getBytes(StandardCharsets.UTF_8).length <= MAX_NAME_BYTES
         ? name
-        : "shovel: " + digest(name);
+        : InternalQueues.SHOVEL + digest(name);
   }
 
   private static String digest(String text) {

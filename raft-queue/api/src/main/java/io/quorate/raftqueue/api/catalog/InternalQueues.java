@@ -31,6 +31,24 @@ public final class InternalQueues {
   /** The prefix of the queue for the direct replies to a channel. */
   public static final String DIRECT_REPLIES = "amq.rabbitmq.reply-to.";
 
+  /** The prefix of the queue of a durable subscription of AMQP 1.0. */
+  public static final String AMQP_SUBSCRIPTION = "subscription/";
+
+  /** The prefix of the queue of a STOMP subscription. */
+  public static final String STOMP_SUBSCRIPTION = "stomp-subscription-";
+
+  /** The prefix of the queue in which a shovel collects the messages of an exchange. */
+  public static final String SHOVEL = "shovel: ";
+
+  /** The prefix of the queue and the exchanges that a federation link declares upstream. */
+  public static final String FEDERATION = "federation: ";
+
+  /** The prefix of the queues and exchanges that a migration declares for itself. */
+  public static final String MIGRATION = "quorate.migration.";
+
+  /** The argument with which a bridge, also one of RabbitMQ, marks what it declares for itself. */
+  public static final String PURPOSE = "x-internal-purpose";
+
   /**
    * An argument that a restore gives to the queue of each MQTT session, whose packet ids it
    * deletes.
