@@ -192,6 +192,25 @@ class ApplyDefinitionsTest extends ThreeNodeFixture {
         .isEqualTo(400);
   }
 
+  @Test
+  void whatAShovelUsesIsNotPruned() throws Exception {
+    String exchange = "'exchanges': [{$, 'name': 'sh.in', 'type': 'fanout'}]";
+    String queue = "'queues': [{$, 'name': 'sh.out'}]";
+    String shovel =
+        "'parameters': [{$, 'component': 'shovel', 'name': 'sh.s', 'value': {'src-uri': 'amqp://', 'src-exchange': 'sh.in', 'dest-uri': 'amqp://', 'dest-queue': 'sh.out'}}]";
+    succeed("definitions apply " + file(exchange, queue, shovel));
+    awaitAsserted(() -> assertThat(succeed("definitions export")).contains("shovel: sh.s"));
+    String check = "definitions diff --check %s --prune sh\\.";
+
+    succeed(check.formatted(file(exchange, queue)));
+    assertThat(run(check.formatted(file(exchange))).output())
+        .contains("queue 'sh.out' in vhost '/': the file lacks it, but the shovel 'sh.s'");
+    assertThat(run(check.formatted(file(queue))).output())
+        .contains("exchange 'sh.in' in vhost '/': the file lacks it, but the shovel 'sh.s'");
+    api.succeed("DELETE", "parameters/shovel/%2F/sh.s", "");
+    awaitAsserted(() -> assertThat(succeed("definitions export")).doesNotContain("shovel: sh.s"));
+  }
+
   private JsonObject post(String path, String file) throws Exception {
     return JsonParser.parseString(api.succeed("POST", "quorate/v1/definitions/" + path, file))
         .getAsJsonObject();

@@ -3,6 +3,7 @@ package io.quorate.admin.definitions;
 import io.quorate.admin.definitions.Definition.Resource;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.Catalog;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +41,7 @@ final class ClientDefinitions {
       file.removeIf(clients::has);
       report.addWarning(
           "what comes and goes with a client or a bridge is left out: "
-              + found.stream().min(Definition.ORDER).orElseThrow().name()
+              + Collections.min(found, Definition.ORDER).name()
               + (found.size() == 1 ? "" : ", and %d more".formatted(found.size() - 1)));
     }
   }

@@ -248,7 +248,9 @@ public final class Definitions {
             isApply,
             prune == null || !report.refused().isEmpty()
                 ? null
-                : key -> vhosts.contains(key.vhost()) && prune.isFoundIn(key.name()));
+                : new Pruning.Scope(
+                    key -> vhosts.contains(key.vhost()) && prune.isFoundIn(key.name()),
+                    bridges::localEnds));
     Catalog catalog = broker.catalog();
     List<Step> steps = Planner.plan(Definition.allOf(catalog, vhosts), wanted, goal);
     Omissions omissions = new Omissions(catalog, report, reader, wanted);

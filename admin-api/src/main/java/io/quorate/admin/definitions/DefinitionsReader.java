@@ -179,8 +179,13 @@ final class DefinitionsReader {
   }
 
   /** Whether a broker has written the file that {@link #read} has read: it names a version. */
-  boolean isExport() {
+  private boolean isExport() {
     return !version.isEmpty();
+  }
+
+  /** As {@link #read} was told. */
+  boolean isApply() {
+    return isApply;
   }
 
   /**
@@ -210,6 +215,8 @@ final class DefinitionsReader {
         version = in.nextString();
       } else if (section.equals("product_name") && in.peek() == JsonToken.STRING) {
         product = in.nextString();
+      } else if (section.equals("original_vhost_name") && in.peek() == JsonToken.STRING) {
+        warnOfOrigin(in.nextString());
       } else if (KnownFields.SECTIONS.contains(section) && in.peek() == JsonToken.BEGIN_ARRAY) {
         in.beginArray();
         for (int index = 0; in.hasNext(); index++) {
@@ -232,6 +239,14 @@ final class DefinitionsReader {
     in.endObject();
     if (in.peek() != JsonToken.END_DOCUMENT) {
       throw new IllegalStateException("more after its end");
+    }
+  }
+
+  /** One file may serve several virtual hosts, but a wrong name would prune the wrong one. */
+  private void warnOfOrigin(String original) {
+    if (isApply && vhost != null && !vhost.equals(original)) {
+      report.addWarning(
+          "the file was exported from vhost '%s', not from vhost '%s'".formatted(original, vhost));
     }
   }
 

@@ -26,7 +26,7 @@ final class Omissions {
   private final Set<Resource> resources;
   private final Set<Resource> declared = new HashSet<>();
   private final Set<Resource> reportedAsLacking = new HashSet<>();
-  private final boolean isExport;
+  private final boolean isApply;
   private final boolean isUnedited;
   private final List<Definition> policies = new ArrayList<>();
 
@@ -43,7 +43,7 @@ final class Omissions {
     this.catalog = catalog;
     this.report = report;
     this.resources = new HashSet<>(reader.leftOut());
-    this.isExport = reader.isExport();
+    this.isApply = reader.isApply();
     this.isUnedited = reader.isUnedited();
   }
 
@@ -148,10 +148,16 @@ final class Omissions {
       report.addNeeded(
           "exchange '%s' cannot be left out: it is the %s of %s"
               .formatted(exchange.name(), key, definition.name()));
-    } else if (isExport && isUnknown(exchange) && reportedAsLacking.add(exchange)) {
+    } else if ((isUnedited || isApply) && isUnknown(exchange) && reportedAsLacking.add(exchange)) {
       report.addWarning(
-          "the file lacks exchange '%s', which is the %s of %s; some releases of RabbitMQ leave internal exchanges out of their exports"
-              .formatted(exchange.name(), key, definition.name()));
+          "the file lacks exchange '%s', which is the %s of %s; %s"
+              .formatted(
+                  exchange.name(),
+                  key,
+                  definition.name(),
+                  isApply
+                      ? "the cluster lacks it too"
+                      : "some releases of RabbitMQ leave internal exchanges out of their exports"));
     }
   }
 }

@@ -10,7 +10,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +24,7 @@ final class Planner {
    * @param isApply whether existing queues get the arguments of the file
    * @param pruned chooses what is removed if the file lacks it; null if nothing is
    */
-  record Goal(boolean isApply, @Nullable Predicate<Definition.Key> pruned) {}
+  record Goal(boolean isApply, Pruning.@Nullable Scope pruned) {}
 
   private Planner() {}
 
@@ -86,7 +85,7 @@ final class Planner {
     String obstacle = QueueChangeRules.obstacle(queue, arguments);
     return obstacle == null
         ? new Step(Action.CHANGE, wanted, before, changeOf(queue, wanted, arguments), "")
-        : differing(before, wanted, obstacle);
+        : differing(before, wanted, Slips.findMisspelled(arguments).orElse(obstacle));
   }
 
   private static Step differing(Definition before, Definition wanted, String obstacle) {

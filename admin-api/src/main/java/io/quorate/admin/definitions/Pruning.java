@@ -1,6 +1,7 @@
 package io.quorate.admin.definitions;
 
 import io.quorate.admin.definitions.Definition.Resource;
+import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +39,15 @@ final class Pruning {
   private static final String UNDESCRIBED =
       "it cannot be pruned by a file that has nothing in it: expected a queue, an exchange, a binding or a policy";
 
-  private final Predicate<Definition.Key> isChosen;
+  /**
+   * @param isChosen whether a definition is removed if the file lacks it
+   * @param endsOf as {@link Bridges#localEnds}
+   */
+  record Scope(
+      Predicate<Definition.Key> isChosen,
+      Function<ParameterDefinition, List<Bridges.End>> endsOf) {}
+
+  private final Scope scope;
   private final Set<Definition.Key> inFile = new HashSet<>();
   private final List<Definition> present;
   private final List<Definition> lacking;
@@ -60,8 +70,8 @@ final class Pruning {
 
   private final Map<Resource, List<Definition>> incoming = new HashMap<>();
 
-  Pruning(List<Definition> present, List<Definition> wanted, Predicate<Definition.Key> isChosen) {
-    this.isChosen = isChosen;
+  Pruning(List<Definition> present, List<Definition> wanted, Scope scope) {
+    this.scope = scope;
     this.present = present;
     for (Definition one : wanted) {
       inFile.add(one.key());
@@ -122,7 +132,7 @@ final class Pruning {
       if (!described.contains(vhost)) {
         allowed.add(Step.refusal(one, UNDESCRIBED));
       } else if (MigrationParameter.isUnderWay(migration, vhost)) {
-        // The migration copies what RabbitMQ's clients declare, and passes deletions on to them.
+        // The migration needs each queue that RabbitMQ has, whether a file knows of it or not.
         allowed.add(Step.refusal(one, "it cannot be pruned while it is being migrated"));
       } else {
         allowed.addAll(own);
@@ -158,11 +168,16 @@ final class Pruning {
 
   /** Whether the caller wants a definition removed that the file lacks. */
   private boolean isUnwanted(Definition one) {
-    return isPrunable(one) && isChosen.test(one.key());
+    return isPrunable(one) && scope.isChosen().test(one.key());
   }
 
   private void noteTargets(Definition one) {
     one.targets().forEach(target -> users.putIfAbsent(target, one));
+    if (one.change() instanceof CatalogChange.PutParameter put) {
+      for (Bridges.End end : scope.endsOf().apply(put.parameter())) {
+        users.putIfAbsent(new Resource(end.vhost(), end.isQueue(), end.name()), one);
+      }
+    }
   }
 
   private void chooseResources() {

@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -191,10 +192,18 @@ public final class Slips {
 
   private void checkKeys(Map<String, Object> arguments, List<String> known) {
     for (String key : arguments.keySet()) {
-      Suggestions.nearMiss(key, known)
-          .map(one -> "the argument '%s' has no effect: did you mean '%s'?".formatted(key, one))
-          .ifPresent(text -> found.add(new Slip(text, true)));
+      explainNearMiss(key, known).ifPresent(text -> found.add(new Slip(text, true)));
     }
+  }
+
+  /** Explains the first of these names that is nearly that of an argument of queues. */
+  static Optional<String> findMisspelled(List<String> arguments) {
+    return arguments.stream().flatMap(key -> explainNearMiss(key, OF_QUEUES).stream()).findFirst();
+  }
+
+  private static Optional<String> explainNearMiss(String key, List<String> known) {
+    return Suggestions.nearMiss(key, known)
+        .map(one -> "the argument '%s' has no effect: did you mean '%s'?".formatted(key, one));
   }
 
   private void checkValues(Map<String, Object> table) {

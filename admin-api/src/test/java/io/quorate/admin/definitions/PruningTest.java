@@ -52,8 +52,23 @@ class PruningTest {
     assertRefused(typo, ALL, "no queue 'shop.ordres'");
     assertRefused(export.replace("amq.topic", "amq.topc"), ALL, "no exchange 'amq.topc'");
     assertRefused(slip, "^none", "did you mean 'x-max-length'?");
-    assertRefused(slip.replace("shop.new", "shop.orders"), "^none", "x-max-lenght");
+    assertRefused(slip.replace("shop.new", "shop.orders"), "^none", "did you mean 'x-max-length'?");
     assertThat(target.load(typo).load(slip).cluster.catalog.queue("/", "shop.new")).isNotNull();
+  }
+
+  @Test
+  void anotherOriginAndAnUnknownDeadLetterExchangeAreWarnedOf() {
+    String file =
+        file(
+            "'original_vhost_name': 'shop'",
+            "'queues': [{'name': 'q', 'arguments': {'x-dead-letter-exchange': 'daed'}}]");
+
+    assertThat(target.plan(file, "/", null).describe(0).getWarningsList())
+        .containsExactly(
+            "the file was exported from vhost 'shop', not from vhost '/'",
+            "the file lacks exchange 'daed', which is the x-dead-letter-exchange of queue 'q' in vhost '/'; the cluster lacks it too");
+    assertThat(target.plan(file.replace("shop", "/"), "/", null).describe(0).getWarningsList())
+        .hasSize(1);
   }
 
   @ParameterizedTest

@@ -9,6 +9,7 @@ import io.quorate.bridge.Context;
 import io.quorate.bridge.Note;
 import io.quorate.bridge.Planner;
 import io.quorate.bridge.federation.Federation;
+import io.quorate.bridge.shovel.Shovels;
 import io.quorate.bridge.transit.Transits;
 import io.quorate.frontend.core.connection.FrontendContext;
 import io.quorate.raftqueue.api.Broker;
@@ -217,6 +218,11 @@ public final class BridgeService implements Bridges, AutoCloseable {
 
   private static RefusedException invalid(String text) {
     return new RefusedException(Reason.PRECONDITION_FAILED, text);
+  }
+
+  @Override
+  public List<End> localEnds(ParameterDefinition parameter) {
+    return parameter.component().equals(SHOVEL) ? Shovels.localEnds(broker, parameter) : List.of();
   }
 
   @Override

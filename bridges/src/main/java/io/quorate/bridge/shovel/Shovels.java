@@ -9,6 +9,7 @@ import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -66,6 +67,21 @@ public final class Shovels implements Planner {
       }
     }
     return read.values().stream().flatMap(Optional::stream).toList();
+  }
+
+  /** As {@link Bridges#localEnds}. */
+  public static List<Bridges.End> localEnds(Broker broker, ParameterDefinition parameter) {
+    Map<String, String> details = read(broker, parameter).map(BridgeSpec::details).orElse(Map.of());
+    List<Bridges.End> ends = new ArrayList<>();
+    for (String side : List.of("src_", "dest_")) {
+      String vhost = details.get(side + "vhost");
+      String queue = details.get(side + "queue");
+      String name = queue == null ? details.get(side + "exchange") : queue;
+      if (vhost != null && name != null) {
+        ends.add(new Bridges.End(vhost, queue != null, name));
+      }
+    }
+    return ends;
   }
 
   /** A later release may have accepted what this one does not know. */

@@ -42,6 +42,12 @@ public interface Bridges {
   /** The value without its passwords and secrets: for lists, and for all but administrators. */
   Object withoutSecrets(ParameterDefinition parameter);
 
+  /** A queue or an exchange of this cluster that a shovel reads or fills. */
+  record End(String vhost, boolean isQueue, String name) {}
+
+  /** The ends that a shovel names in this cluster. Any other parameter has none. */
+  List<End> localEnds(ParameterDefinition parameter);
+
   /** Pauses or resumes the bridges of a parameter. Fails with NOT_FOUND. */
   CompletableFuture<Void> setPaused(String vhost, String component, String name, boolean isPaused);
 
