@@ -79,6 +79,19 @@ class ChangeImpactTest extends ThreeNodeFixture {
   }
 
   @Test
+  void aTimeToLiveThatHasRemovedMessagesIsNamedAlone() throws Exception {
+    quorate.succeed("policy set aged ^aged$ message-ttl=86400000");
+    declare("aged", null, numbers(5));
+    quorate.succeed("policy set aged ^aged$ message-ttl=0 max-length=100");
+    awaitReady("aged", 0);
+    assertThat(quorate.fail("trash restore aged")).contains("these messages (message-ttl=0);");
+
+    quorate.succeed("policy set aged ^aged$ max-length=100");
+    quorate.succeed("trash restore aged");
+    assertThat(drain("aged")).isEqualTo(numbers(5));
+  }
+
+  @Test
   void aLimitUnderWhichTheMessagesCameRemovesThemForEver() throws Exception {
     quorate.succeed("policy set back ^back$ max-length=3");
     declare("back", null, numbers(3));

@@ -122,6 +122,20 @@ class QueueChangeTest extends ThreeNodeFixture {
   }
 
   @Test
+  void onlyTheLimitThatHasRemovedMessagesHindersTheirRestore() throws Exception {
+    declare("mixed", Map.of(LENGTH, 1_000), numbers(20));
+    quorate.succeed("policy set mixed ^mixed$ message-ttl=86400000 max-length-bytes=1000000");
+    publish("", "mixed", "a", "b", "c");
+
+    String output = quorate.succeed("queue change mixed --argument x-max-length=1");
+
+    awaitReady("mixed", 1);
+    assertThat(quorate.fail("trash restore mixed")).contains("these messages (max-length=1);");
+    runPrintedCommands(output);
+    assertThat(drain("mixed")).hasSize(23).doesNotHaveDuplicates();
+  }
+
+  @Test
   void theLimitOfTheDeclarationStillDestroysWhatCameUnderIt() throws Exception {
     declare("ring", Map.of(LENGTH, 3), numbers(3));
     quorate.succeed("queue change ring --argument x-max-unacked=500");

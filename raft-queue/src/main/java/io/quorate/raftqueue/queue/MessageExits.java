@@ -11,6 +11,7 @@ import io.quorate.raftqueue.api.catalog.DropLimits;
 import io.quorate.raftqueue.operation.LimitCodec;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.SparedPositions;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,11 +24,10 @@ final class MessageExits {
   private final ApplyListener listener;
   private final long timeMs;
 
-  /** Takes the messages of the present operation, as long as they have one cause and new limits. */
+  /** Takes the messages of the present operation, as long as they have one cause. */
   private ShardTrash.@Nullable Intake intake;
 
   private Disposal.@Nullable Cause intakeCause;
-  private DropLimits intakeLimits = DropLimits.NONE;
 
   MessageExits(ShardState state, ApplyListener listener, long timeMs) {
     this.state = state;
@@ -120,21 +120,30 @@ final class MessageExits {
       return null;
     }
     boolean isByLimit = cause == Disposal.Cause.NEW_LIMIT;
-    DropLimits limits = isByLimit ? queue.limits().newFor(position) : DropLimits.NONE;
-    if (intake == null || cause != intakeCause || !limits.equals(intakeLimits)) {
+    if (intake == null || cause != intakeCause) {
       endIntake();
       TrashLabel.Builder label =
           labelOf(queue)
               .setDisposal(ack.getDisposal().toBuilder().setCause(cause))
               .setTimeMs(ack.getDisposalMs());
       if (isByLimit) {
-        label.setNewLimits(LimitCodec.encode(limits));
+        label.setLimits(LimitCodec.encode(Objects.requireNonNull(queue.limits().present())));
       }
       intake = state.trash().intake(label.build(), timeMs);
       intakeCause = cause;
-      intakeLimits = limits;
+    }
+    if (isByLimit) {
+      intake.noteNewLimits(removingLimits(queue, exit, position));
     }
     return intake;
+  }
+
+  /** A limit that is new for a message, but has not removed it, must not hinder its restore. */
+  private static DropLimits removingLimits(QueueState queue, Exit exit, long position) {
+    DropLimits lowered = queue.limits().newFor(position);
+    return exit == Exit.EXPIRED_BY_NEW_LIMIT
+        ? lowered.onlyTtl()
+        : lowered.exceededBy(queue.messages().count(), queue.messages().bodyBytes(), 0);
   }
 
   static TrashLabel.Builder labelOf(QueueState queue) {

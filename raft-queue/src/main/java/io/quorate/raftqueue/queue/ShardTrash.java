@@ -7,6 +7,7 @@ import io.quorate.log.v1.TrashChange;
 import io.quorate.log.v1.TrashLabel;
 import io.quorate.log.v1.TrashRecord;
 import io.quorate.log.v1.TrashSummary;
+import io.quorate.raftqueue.api.catalog.DropLimits;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageCollector;
@@ -147,11 +148,14 @@ public final class ShardTrash {
    * begin a new one unless they follow those that it has.
    *
    * @param label as for {@link #intake}
+   * @param newLimits those that remove the records; none for a trim
    */
-  void addRecords(TrashLabel label, StreamState stream, long from, long before, long nowMs) {
+  void addRecords(
+      TrashLabel label, DropLimits newLimits, StreamState stream, long from, long before, long nowMs) {
     TrashedQueue entry = openEntry(label, nowMs, open -> open.isFollowedBy(from));
     remove(entry);
     entry.takeRecords(stream, from, before, nowMs);
+    entry.noteNewLimits(newLimits);
     add(entry);
   }
 
@@ -194,6 +198,10 @@ public final class ShardTrash {
 
     TrashRecord entry() {
       return entry.record();
+    }
+
+    void noteNewLimits(DropLimits limits) {
+      entry.noteNewLimits(limits);
     }
 
     /** Takes a message that is about to leave its queue. */

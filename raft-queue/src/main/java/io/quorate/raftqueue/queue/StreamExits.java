@@ -48,7 +48,7 @@ public final class StreamExits {
       for (Early early : findEarly(stream, queue.limits(), before, timeMs)) {
         Exit exit = Exit.RETENTION_BY_NEW_LIMIT;
         leave(early.from(), Exit.RETENTION, null);
-        leave(early.before(), exit, labelOf(exit, early.lowered()));
+        leave(early.before(), exit, labelOf(exit), removingLimits(early));
       }
       leave(before, Exit.RETENTION, null);
     } else if (retain.getLabel().getDisposal().getIsForever()) {
@@ -87,23 +87,33 @@ public final class StreamExits {
     return found;
   }
 
+  /** A limit that is new for records, but has not removed them, must not hinder their restore. */
+  private DropLimits removingLimits(Early early) {
+    long oldestMs = Objects.requireNonNull(stream.segmentFrom(early.from())).firstTimeMs();
+    return early.lowered().exceededBy(0, stream.bytes(), Math.max(0, timeMs - oldestMs));
+  }
+
   /** Null unless the trash takes records of this stream. */
-  private @Nullable TrashLabel labelOf(Exit exit, DropLimits lowered) {
+  private @Nullable TrashLabel labelOf(Exit exit) {
     return queue.trashLabel().isEmpty()
         ? null
         : MessageExits.labelOf(queue)
             .setDisposal(Disposal.newBuilder().setCause(Objects.requireNonNull(exit.cause())))
-            .setNewLimits(LimitCodec.encode(lowered))
+            .setLimits(LimitCodec.encode(Objects.requireNonNull(queue.limits().present())))
             .build();
   }
 
-  /** The next records leave, up to an offset. The trash takes them if they have a label. */
   private void leave(long before, Exit exit, @Nullable TrashLabel label) {
+    leave(before, exit, label, DropLimits.NONE);
+  }
+
+  /** The next records leave, up to an offset. The trash takes them if they have a label. */
+  private void leave(long before, Exit exit, @Nullable TrashLabel label, DropLimits newLimits) {
     if (done >= before) {
       return;
     }
     if (label != null) {
-      state.trash().addRecords(label, stream, done, before, timeMs);
+      state.trash().addRecords(label, newLimits, stream, done, before, timeMs);
     }
     state.countStreamRecords(queue.id(), exit.item(), before - done);
     state.records().onRetained(queue.id(), done, before, label);

@@ -7,7 +7,9 @@ import io.quorate.log.v1.TrashChange;
 import io.quorate.log.v1.TrashLabel;
 import io.quorate.log.v1.TrashRecord;
 import io.quorate.log.v1.TrashSummary;
+import io.quorate.raftqueue.api.catalog.DropLimits;
 import io.quorate.raftqueue.digest.Digest;
+import io.quorate.raftqueue.operation.LimitCodec;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.queue.storage.SparedPositions;
@@ -162,6 +164,17 @@ public final class TrashedQueue {
     if (!record.getGrowth().getHasExpiredLetters()) {
       TrashRecord.Growth.Builder growth = record.getGrowth().toBuilder().setHasExpiredLetters(true);
       record = record.toBuilder().setGrowth(growth).build();
+      summary = null;
+    }
+  }
+
+  /** These limits have removed some of its messages. */
+  void noteNewLimits(DropLimits limits) {
+    DropLimits known = LimitCodec.decode(record.getGrowth().getNewLimits());
+    DropLimits all = known.tightenedBy(limits);
+    if (!all.equals(known)) {
+      TrashRecord.Growth.Builder growth = record.getGrowth().toBuilder();
+      record = record.toBuilder().setGrowth(growth.setNewLimits(LimitCodec.encode(all))).build();
       summary = null;
     }
   }

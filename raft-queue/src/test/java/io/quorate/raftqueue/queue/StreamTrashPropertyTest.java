@@ -60,12 +60,11 @@ class StreamTrashPropertyTest {
   private static final class Entry {
     final TreeSet<Long> offsets = new TreeSet<>();
     final Disposal.Cause cause;
-    final DropLimits lowered;
     final long openedMs;
+    DropLimits removing = DropLimits.NONE;
 
-    Entry(Disposal.Cause cause, DropLimits lowered, long openedMs) {
+    Entry(Disposal.Cause cause, long openedMs) {
       this.cause = cause;
-      this.lowered = lowered;
       this.openedMs = openedMs;
     }
   }
@@ -218,15 +217,29 @@ class StreamTrashPropertyTest {
   }
 
   private void collect(long offset, DropLimits lowered) {
-    Entry entry = open.get(lowered);
+    Entry entry = open.get(limits);
     if (entry == null
         || timeMs - entry.openedMs >= ShardTrash.PERIOD_MS
         || (!entry.offsets.isEmpty() && entry.offsets.last() + 1 != offset)) {
-      entry = new Entry(Disposal.Cause.NEW_LIMIT, lowered, timeMs);
+      entry = new Entry(Disposal.Cause.NEW_LIMIT, timeMs);
       entries.put(++lastEntry, entry);
-      open.put(lowered, entry);
+      open.put(limits, entry);
     }
     entry.offsets.add(offset);
+    List<SegmentRecord> all = stream.toRecord().getSegmentsList();
+    boolean isTooLarge = all.stream().mapToLong(SegmentRecord::getBytes).sum() > lowered.maxBytes();
+    boolean isTooOld =
+        all.stream()
+            .anyMatch(
+                one ->
+                    one.getNextOffset() > offset
+                        && timeMs - one.getFirstTimeMs() >= lowered.maxAgeMs());
+    entry.removing =
+        new DropLimits(
+            UNLIMITED,
+            UNLIMITED,
+            isTooLarge ? lowered.maxBytes() : entry.removing.maxBytes(),
+            isTooOld ? lowered.maxAgeMs() : entry.removing.maxAgeMs());
   }
 
   private void trim() {
@@ -260,7 +273,7 @@ class StreamTrashPropertyTest {
   }
 
   private void keep(Disposal.Cause cause, long before) {
-    Entry entry = new Entry(cause, DropLimits.NONE, timeMs);
+    Entry entry = new Entry(cause, timeMs);
     LongStream.range(stream.first, before).forEach(entry.offsets::add);
     entries.put(++lastEntry, entry);
   }
@@ -324,7 +337,7 @@ class StreamTrashPropertyTest {
       Entry expected = entries.get(entry.record().getNumber());
       TrashLabel label = entry.record().getLabel();
       assertThat(label.getDisposal().getCause()).isEqualTo(expected.cause);
-      assertThat(LimitCodec.decode(label.getNewLimits())).isEqualTo(expected.lowered);
+      assertThat(LimitCodec.decode(entry.record().getGrowth().getNewLimits())).isEqualTo(expected.removing);
       assertThat(entry.summary().getRemaining()).isEqualTo(expected.offsets.size());
       assertThat(read(entry.stream())).isEqualTo(List.copyOf(expected.offsets));
       expected.offsets.forEach(offset -> needed.add(segments.floor(offset)));

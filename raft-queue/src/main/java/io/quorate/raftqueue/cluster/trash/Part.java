@@ -32,7 +32,7 @@ record Part(int shard, TrashSummary summary) {
   }
 
   DropLimits newLimits() {
-    return LimitCodec.decode(label().getNewLimits());
+    return LimitCodec.decode(summary.getRecord().getGrowth().getNewLimits());
   }
 
   /** When it has taken its latest message. Its time in the trash counts from then. */

@@ -48,6 +48,25 @@ public record DropLimits(long messageTtl, long maxLength, long maxBytes, long ma
         Math.max(maxAgeMs, other.maxAgeMs));
   }
 
+  /** Takes the lower value of each limit. */
+  public DropLimits tightenedBy(DropLimits other) {
+    return new DropLimits(
+        Math.min(messageTtl, other.messageTtl),
+        Math.min(maxLength, other.maxLength),
+        Math.min(maxBytes, other.maxBytes),
+        Math.min(maxAgeMs, other.maxAgeMs));
+  }
+
+  /** Leaves out all but the time to live. */
+  public DropLimits onlyTtl() {
+    return new DropLimits(messageTtl, UNLIMITED, UNLIMITED, UNLIMITED);
+  }
+
+  /** Leaves out the time to live, and each limit that allows a content of this size and age. */
+  public DropLimits exceededBy(long messages, long bytes, long ageMs) {
+    return lowerThan(new DropLimits(0, messages, bytes, ageMs + 1));
+  }
+
   /** Whether other limits are at least as low in one of those that are set here. */
   public boolean isAnyKeptBy(DropLimits other) {
     return !lowerThan(other).equals(this);
