@@ -9,6 +9,7 @@ import com.rabbitmq.client.GetResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -68,6 +69,8 @@ class ChangeImpactTest extends ThreeNodeFixture {
 
     assertThat(quorate.succeed(plan + "message-ttl=0"))
         .contains("5 messages older than the time to live; they go to the trash");
+    declare("fate.dead", null, numbers(0));
+    channel.queueBind("fate.dead", "amq.fanout", "");
     assertThat(quorate.succeed(plan + "message-ttl=0 dead-letter-exchange=amq.fanout"))
         .contains("they become dead letters");
     assertThat(quorate.succeed(plan + "message-ttl=0 trash=false"))
@@ -89,6 +92,56 @@ class ChangeImpactTest extends ThreeNodeFixture {
     quorate.succeed("policy set aged ^aged$ max-length=100");
     quorate.succeed("trash restore aged");
     assertThat(drain("aged")).isEqualTo(numbers(5));
+  }
+
+  @Test
+  void theFateOfDeadLettersIsThatOfTheirRoute() throws Exception {
+    declare("routed", Map.of("x-queue-type", "quorum"), numbers(5));
+    declare("routed.dead", null, numbers(0));
+    channel.exchangeDeclare("bare", "direct");
+    channel.exchangeDeclare("keyed", "direct");
+    channel.exchangeDeclare("spare", "direct", true, false, Map.of("alternate-exchange", "keyed"));
+    channel.queueBind("routed.dead", "keyed", "dead");
+    String plan = "policy set routed ^routed$ --plan max-length=1 dead-letter-exchange=";
+    String key = " dead-letter-routing-key=";
+
+    Map.of(
+            "bare",
+            "they go to the trash, because exchange 'bare' has no binding",
+            "keyed" + key + "daed",
+            "they go to the trash, because exchange 'keyed' has no binding for the key 'daed'",
+            key + "daed",
+            "they go to the trash, because there is no queue 'daed'",
+            "daed trash=false",
+            "gone for ever, because there is no exchange 'daed', and a policy turns the trash off",
+            "daed dead-letter-strategy=at-least-once",
+            "they wait in the queue as dead letters, because there is no exchange 'daed'")
+        .forEach((route, fate) -> assertThat(quorate.succeed(plan + route)).contains(fate));
+    for (String route : List.of("keyed", "keyed" + key + "dead", "spare", key + "routed.dead")) {
+      assertThat(quorate.succeed(plan + route)).as(route).contains("they become dead letters");
+    }
+  }
+
+  @Test
+  void theRouteOfDeadLettersMayComeWithTheSameFile(@TempDir Path directory) throws Exception {
+    declare("filed", null, numbers(5));
+    String queue =
+        "'queues': [{'vhost': '/', 'name': 'filed', 'durable': true,"
+            + " 'arguments': {'x-max-length': 1, 'x-dead-letter-exchange': 'late'}},"
+            + " {'vhost': '/', 'name': 'filed.dead', 'durable': true}]";
+    String exchange = ", 'exchanges': [{'vhost': '/', 'name': 'late', 'type': 'fanout'}]";
+    String binding =
+        ", 'bindings': [{'vhost': '/', 'source': 'late', 'destination': 'filed.dead',"
+            + " 'destination_type': 'queue', 'routing_key': ''}]";
+
+    assertThat(diff(directory, queue)).contains("trash, because there is no exchange 'late'");
+    assertThat(diff(directory, queue + exchange)).contains("trash, because exchange 'late' has no");
+    assertThat(diff(directory, queue + exchange + binding)).contains("they become dead letters");
+  }
+
+  private String diff(Path directory, String sections) throws Exception {
+    String text = ("{" + sections + "}").replace('\'', '"');
+    return quorate.succeed("definitions diff " + Files.writeString(directory.resolve("f"), text));
   }
 
   @Test

@@ -136,6 +136,24 @@ class QueueChangeTest extends ThreeNodeFixture {
   }
 
   @Test
+  void deadLettersWithoutAnExchangeAreSaidToGoToTheTrashAndReturn() throws Exception {
+    declare("astray", Map.of(), numbers(30));
+
+    String output =
+        quorate.succeed(
+            "queue change astray --argument x-dead-letter-exchange=daed --argument x-max-length=5");
+
+    assertThat(output).contains("they go to the trash, because there is no exchange 'daed'");
+    awaitAsserted(
+        () ->
+            assertThat(entries("astray"))
+                .extracting(one -> one.get("messages").getAsInt())
+                .containsExactly(25));
+    runPrintedCommands(output);
+    assertThat(drain("astray")).containsExactlyInAnyOrderElementsOf(numbers(30));
+  }
+
+  @Test
   void theLimitOfTheDeclarationStillDestroysWhatCameUnderIt() throws Exception {
     declare("ring", Map.of(LENGTH, 3), numbers(3));
     quorate.succeed("queue change ring --argument x-max-unacked=500");

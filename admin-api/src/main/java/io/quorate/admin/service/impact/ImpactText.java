@@ -36,12 +36,7 @@ final class ImpactText {
   }
 
   static String of(QueueRemovalOrBuilder removal) {
-    String fate =
-        switch (removal.getFate()) {
-          case Impacts.DEAD_LETTERS -> "they become dead letters";
-          case Impacts.TRASH -> "they go to the trash";
-          default -> "they are gone for ever, because " + removal.getObstacle();
-        };
+    String fate = fate(removal);
     if (!removal.hasMessages()) {
       return "an unknown number of messages, because its leader has not counted them; " + fate;
     }
@@ -51,6 +46,23 @@ final class ImpactText {
             count(removal.getMessages(), "message"),
             cause(removal),
             fate);
+  }
+
+  private static String fate(QueueRemovalOrBuilder removal) {
+    String noRoute = removal.getNoRoute();
+    if (removal.getFate().equals(Impacts.DEAD_LETTERS)) {
+      if (!noRoute.isEmpty()) {
+        return "they wait in the queue as dead letters, because " + noRoute;
+      }
+      return removal.getCause().isEmpty()
+          ? "they become dead letters"
+          : "they become dead letters, and go to the trash if no queue takes them";
+    } else if (removal.getFate().equals(Impacts.TRASH)) {
+      return "they go to the trash" + (noRoute.isEmpty() ? "" : ", because " + noRoute);
+    }
+    return "they are gone for ever, because "
+        + (noRoute.isEmpty() ? "" : noRoute + ", and ")
+        + removal.getObstacle();
   }
 
   private static String cause(QueueRemovalOrBuilder removal) {

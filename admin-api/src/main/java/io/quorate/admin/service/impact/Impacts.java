@@ -55,7 +55,8 @@ public record Impacts(Services services, UserDefinition user, long replyMs, long
    *
    * @param policies those that the queues would have, since one can turn the trash off
    */
-  public CompletableFuture<ChangeImpact> of(List<Prospect> prospects, PolicyChoice policies) {
+  CompletableFuture<ChangeImpact> of(
+      List<Prospect> prospects, PolicyChoice policies, LetterRoutes routes) {
     List<Prospect> stricter =
         prospects.stream()
             .filter(one -> Right.canSee(user, one.queue().vhost()) && isStricter(one))
@@ -68,7 +69,7 @@ public record Impacts(Services services, UserDefinition user, long replyMs, long
     return services
         .broker()
         .forecastRemovals(settings, replyMs, totalMs)
-        .thenApplyAsync(found -> describe(stricter, found, policies), services.executor());
+        .thenApplyAsync(found -> describe(stricter, found, policies, routes), services.executor());
   }
 
   private boolean isStricter(Prospect prospect) {
@@ -80,7 +81,7 @@ public record Impacts(Services services, UserDefinition user, long replyMs, long
   }
 
   private ChangeImpact describe(
-      List<Prospect> prospects, Map<Long, RemovalForecast> found, PolicyChoice policies) {
+      List<Prospect> prospects, Map<Long, RemovalForecast> found, PolicyChoice policies, LetterRoutes routes) {
     ChangeImpact.Builder impact = ChangeImpact.newBuilder();
     List<QueueRemoval.Builder> removals = new ArrayList<>();
     List<Trash.Size> sizes = new ArrayList<>();
@@ -89,11 +90,11 @@ public record Impacts(Services services, UserDefinition user, long replyMs, long
       RemovalForecast forecast = found.get(queue.ref().id());
       if (forecast == null) {
         impact.setUnknownQueues(impact.getUnknownQueues() + 1);
-        removals.add(withFate(prospect, null, policies));
+        removals.add(withFate(prospect, null, policies, routes));
       } else if (!forecast.parts().isEmpty()) {
         impact.setQueues(impact.getQueues() + 1);
         for (Part part : forecast.parts()) {
-          QueueRemoval.Builder removal = count(part, withFate(prospect, part, policies), impact);
+          QueueRemoval.Builder removal = count(part, withFate(prospect, part, policies, routes), impact);
           removals.add(removal);
           if (removal.getFate().equals(TRASH)) {
             sizes.add(Trash.Size.estimate(queue, part.messages(), part.bytes()));
@@ -139,20 +140,36 @@ public record Impacts(Services services, UserDefinition user, long replyMs, long
    * @param part null if the leader has not counted
    */
   private QueueRemoval.Builder withFate(
-      Prospect prospect, @Nullable Part part, PolicyChoice policies) {
+      Prospect prospect, @Nullable Part part, PolicyChoice policies, LetterRoutes routes) {
     QueueDefinition queue = prospect.queue();
     QueueRemoval.Builder removal =
         QueueRemoval.newBuilder().setVhost(queue.vhost()).setQueue(queue.name());
     boolean isDeletion = part != null && part.rule() == Rule.EXPIRES;
-    if (!isDeletion && prospect.settings().deadLetterExchange() != null) {
-      return removal.setFate(DEAD_LETTERS);
+    QueueSettings settings = prospect.settings();
+    String exchange = settings.deadLetterExchange();
+    String notKept = services.broker().trash().whySinglesNotKept(queue, policies);
+    if (isDeletion || exchange == null) {
+      boolean isAskedFor = part != null && part.isAskedFor();
+      return toTrash(
+          removal,
+          causeOf(part),
+          isAskedFor ? "they came under a limit that removes them too" : notKept);
     }
-    String obstacle =
-        part != null && part.isAskedFor()
-            ? "they came under a limit that removes them too"
-            : services.broker().trash().whySinglesNotKept(queue, policies);
+    TrashEntry.Cause cause = TrashEntry.Cause.DEAD_LETTER_UNROUTABLE;
+    String noRoute = routes.whyNoQueue(queue.vhost(), exchange, settings.deadLetterRoutingKey());
+    removal.setNoRoute(noRoute == null ? "" : noRoute);
+    if (settings.keepsDeadLetters()) {
+      return removal.setFate(DEAD_LETTERS);
+    } else if (noRoute == null) {
+      return removal.setFate(DEAD_LETTERS).setCause(notKept == null ? cause.label() : "");
+    }
+    return toTrash(removal, cause, notKept);
+  }
+
+  private static QueueRemoval.Builder toTrash(
+      QueueRemoval.Builder removal, TrashEntry.Cause cause, @Nullable String obstacle) {
     return obstacle == null
-        ? removal.setFate(TRASH).setCause(causeOf(part).name().toLowerCase(Locale.ROOT))
+        ? removal.setFate(TRASH).setCause(cause.label())
         : removal.setFate(GONE).setObstacle(obstacle);
   }
 

@@ -95,18 +95,24 @@ final class NewEntries {
   }
 
   private ChangeImpact withEntries(List<TrashEntryView> latestFirst) {
-    Map<Key, String> grown = new HashMap<>();
+    Map<Key, TrashEntryView> grown = new HashMap<>();
     latestFirst.stream()
-        .filter(entry -> entry.messages() > before.getOrDefault(entry.id(), 0L))
-        .forEach(
-            one -> grown.putIfAbsent(new Key(one.vhost(), one.queue(), one.cause()), one.id()));
+        .filter(entry -> growthOf(entry) > 0)
+        .forEach(one -> grown.putIfAbsent(new Key(one.vhost(), one.queue(), one.cause()), one));
     ChangeImpact.Builder found = impact.toBuilder();
     for (QueueRemoval.Builder one : found.getRemovalsBuilderList()) {
-      if (one.getFate().equals(Impacts.TRASH)) {
-        Key key = new Key(one.getVhost(), one.getQueue(), one.getCause());
-        one.setEntry(grown.getOrDefault(key, ""));
+      TrashEntryView entry = grown.get(new Key(one.getVhost(), one.getQueue(), one.getCause()));
+      // Dead letters go on arriving after an undo, and a restore would leave the later ones behind.
+      if (entry != null
+          && one.getFate().equals(Impacts.TRASH)
+          && (one.getNoRoute().isEmpty() || growthOf(entry) >= one.getMessages())) {
+        one.setEntry(entry.id());
       }
     }
     return found.build();
+  }
+
+  private long growthOf(TrashEntryView entry) {
+    return entry.messages() - before.getOrDefault(entry.id(), 0L);
   }
 }

@@ -123,7 +123,7 @@ public final class PolicyImpact implements Definitions.Watcher {
       }
     }
     return impacts
-        .of(List.copyOf(prospects.values()), policies)
+        .of(List.copyOf(prospects.values()), policies, new LetterRoutes(catalog, changes, policies))
         .thenCompose(
             found -> {
               impact =

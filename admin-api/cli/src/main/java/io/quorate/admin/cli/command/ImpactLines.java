@@ -102,6 +102,11 @@ public final class ImpactLines {
       lines.add("and for the messages that reach the trash later:");
       lines.addAll(later);
     }
+    if (impact.getRemovalsList().stream()
+        .anyMatch(one -> one.getFate().equals("dead_letters") && !one.getCause().isEmpty())) {
+      lines.add(
+          "'quorate message retry' returns dead letters, and 'quorate trash list' shows those that no queue has taken");
+    }
     if (impact.getOmittedRemovals() > 0) {
       lines.add("'quorate trash list' shows the entries of the further queues");
     }
