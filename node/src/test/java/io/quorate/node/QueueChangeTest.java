@@ -218,6 +218,16 @@ class QueueChangeTest extends ThreeNodeFixture {
   }
 
   @Test
+  void aMisspeltRemovalIsRefusedAndARepeatedOneIsNot() throws Exception {
+    declare("typed", Map.of(LENGTH, 5, "x-max-length-bytes", 500), List.of());
+    String removal = "queue change typed --remove-argument ";
+
+    assertThat(quorate.fail(removal + "x-max-lenght")).contains("did you mean 'x-max-length'?");
+    assertThat(quorate.succeed(removal + LENGTH)).contains("is changed");
+    assertThat(quorate.succeed(removal + LENGTH)).contains("keeps its arguments");
+  }
+
+  @Test
   void aChangeNeedsTheRightsOfANewQueue() throws Exception {
     Map<String, Object> old = Map.of(DEAD_LETTERS, "amq.direct");
     declare("team.jobs", old, List.of());

@@ -8,8 +8,14 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.grpc.Server;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.ServerCalls;
 import io.quorate.admin.TestCluster.Result;
 import io.quorate.admin.cli.Quorate;
+import io.quorate.admin.v1.PolicyServiceGrpc;
 import io.quorate.raftqueue.api.admin.DiskForecast;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
@@ -20,6 +26,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -674,13 +681,42 @@ class QuorateTest {
 
   @Test
   void aRepeatedChangeOfAPolicySaysThatItsReportCanLackMessages() throws IOException {
+    assertThat(notesAfterAnAttemptThatEnds(Status.UNAVAILABLE)).contains("change was sent again");
+  }
+
+  @Test
+  void anAttemptThatCannotHaveTakenEffectIsNotMentioned() throws IOException {
+    assertThat(notesAfterAnAttemptThatEnds(Status.RESOURCE_EXHAUSTED)).isEmpty();
     try (ServerSocket mute = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-      String endpoints = "--endpoint=127.0.0.1:" + mute.getLocalPort() + "," + cluster.endpoints();
-      Result result =
-          TestCluster.run(Map.of(), "--timeout=12s", endpoints, "policy", "delete", "none");
-      assertThat(result.err()).contains("a node has failed during the change");
-      assertThat(result.code()).isZero();
+      assertThat(notesAfterAnAttemptAt(mute.getLocalPort())).isEmpty();
     }
+  }
+
+  private String notesAfterAnAttemptThatEnds(Status status) throws IOException {
+    ServerServiceDefinition service =
+        ServerServiceDefinition.builder(PolicyServiceGrpc.SERVICE_NAME)
+            .addMethod(
+                PolicyServiceGrpc.getDeletePolicyMethod(),
+                ServerCalls.asyncUnaryCall((request, reply) -> reply.onError(status.asException())))
+            .build();
+    Server server =
+        NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+            .addService(service)
+            .build()
+            .start();
+    try {
+      return notesAfterAnAttemptAt(server.getPort());
+    } finally {
+      server.shutdownNow();
+    }
+  }
+
+  private String notesAfterAnAttemptAt(int port) {
+    String endpoints = "--endpoint=127.0.0.1:" + port + "," + cluster.endpoints();
+    Result result =
+        TestCluster.run(Map.of(), "--timeout=12s", endpoints, "policy", "delete", "none");
+    assertThat(result.code()).isZero();
+    return result.err();
   }
 
   @Test

@@ -6,15 +6,18 @@ import io.quorate.admin.v1.ArgumentChange;
 import io.quorate.admin.v1.ChangeQueueResponse;
 import io.quorate.raftqueue.api.catalog.ArgumentForms;
 import io.quorate.raftqueue.api.catalog.CatalogChange.ChangeQueue;
+import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.problems.ExplainedSetting;
 import io.quorate.raftqueue.api.rights.AnswerPendingException;
+import io.quorate.raftqueue.settings.Suggestions;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
@@ -48,6 +51,16 @@ public record QueueChange(
     return new RefusedException(RefusedException.Reason.COMMAND_INVALID, text);
   }
 
+  /** A known argument is no slip, so that its removal can be repeated. */
+  private static void refuseNearMiss(String argument, QueueDefinition queue) {
+    Optional<String> meant = Suggestions.nearMiss(argument, queue.arguments().keySet());
+    if (meant.isPresent() && QueueArgument.find(argument) == null) {
+      throw invalid(
+          "the queue has no argument '%s' to remove: did you mean '%s'?"
+              .formatted(argument, meant.get()));
+    }
+  }
+
   /**
    * Makes the change with the rights of a user.
    *
@@ -63,6 +76,7 @@ public record QueueChange(
 
   private CompletableFuture<ChangeQueueResponse> make(
       QueueDefinition queue, Services services, UserDefinition user, PolicyImpact impact) {
+    removed.forEach(one -> refuseNearMiss(one, queue));
     Map<String, Object> to = new LinkedHashMap<>(queue.arguments());
     removed.forEach(to::remove);
     to.putAll(arguments);

@@ -60,6 +60,7 @@ public final class AdminClient implements AutoCloseable {
   /** The node that served the last call, or the first one before any call. */
   private Endpoint preferred;
 
+  private final Departures departures = new Departures();
   private boolean wasRepeated;
 
   /**
@@ -113,12 +114,16 @@ public final class AdminClient implements AutoCloseable {
       long shareMs =
           Math.max(1, TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime()) / attempts.size());
       Endpoint endpoint = attempts.remove(0);
+      long departed = departures.count();
       try {
         T result = call.apply(channel(endpoint), shareMs);
         preferred = endpoint;
         return result;
       } catch (StatusRuntimeException e) {
-        wasRepeated |= !(e.getStatus().getCause() instanceof ConnectException);
+        // A node without room for a call refuses it before it begins.
+        wasRepeated |=
+            departures.count() > departed
+                && e.getStatus().getCode() != Status.Code.RESOURCE_EXHAUSTED;
         if (isFromNode(e)) {
           refusal = text(e);
           if (e.getStatus().getCode() != Status.Code.UNAVAILABLE
@@ -230,7 +235,7 @@ public final class AdminClient implements AutoCloseable {
             newBuilder(key)
                 .eventLoopGroup(eventLoop)
                 .channelType(NioSocketChannel.class)
-                .intercept(credentials)
+                .intercept(credentials, departures)
                 .proxyDetector(address -> null)
                 .disableRetry()
                 .maxInboundMessageSize(MAX_RESPONSE_BYTES)

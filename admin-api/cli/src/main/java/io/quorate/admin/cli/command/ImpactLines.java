@@ -43,7 +43,7 @@ public final class ImpactLines {
   public static void warnIfRepeated(RootCommand root, Deletion options, AdminClient client) {
     if (client.wasRepeated() && !options.plan) {
       root.printNote(
-          "a node has failed during the change, so the report can lack messages that it has removed; see 'quorate trash list'");
+          "the change was sent again, because a node did not confirm it in time; if the first attempt has removed messages, this report lacks them: see 'quorate trash list'");
     }
   }
 
