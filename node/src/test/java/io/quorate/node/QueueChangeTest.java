@@ -12,6 +12,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.ShutdownSignalException;
 import java.io.IOException;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -74,6 +75,29 @@ class QueueChangeTest extends ThreeNodeFixture {
     assertThat(quorate.succeed("queue change jobs --strict")).contains("are refused: (none)");
     assertThat(refusal("jobs", Map.of())).endsWith("jobs --remove-argument " + DEAD_LETTERS);
     assertThat(api.status("PUT", "queues/%2F/jobs")).isEqualTo(400);
+  }
+
+  @Test
+  void aChangeThatLocksOutAProgramAsksFirst(@TempDir Path directory) throws Exception {
+    Map<String, Object> old = Map.of(LENGTH, 10);
+    declare("twice", old, List.of());
+    String change = "queue change twice --argument x-max-length=";
+    String json =
+        "{'queues':[{'vhost':'/','name':'twice','durable':true,'arguments':{'x-max-length':500}}]}";
+    Path file = Files.writeString(directory.resolve("d.json"), json.replace('\'', '"'));
+    String line = "declarations with these earlier arguments are refused: x-max-length=10";
+    assertThat(questionsOf(change + 50, "n")).isEmpty();
+
+    for (String correction : List.of(change + 500, "definitions apply " + file)) {
+      assertThat(quorate.succeed(correction + " --plan")).containsOnlyOnce(line);
+      assertThat(questionsOf(correction, "n")).singleElement().asString().contains(line);
+      assertThat(refusal("twice", old)).isEmpty();
+    }
+
+    assertThat(questionsOf(change + 10, "n")).isEmpty();
+    quorate.succeed(change + 500);
+    assertThat(List.of(refusal("twice", old), refusal("twice", Map.of(LENGTH, 500))))
+        .containsOnly("");
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.quorate.admin.service.PolicyChanges;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.ChangeImpact;
 import io.quorate.admin.v1.FormerPolicy;
+import io.quorate.admin.v1.Lockout;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.ChangeCommand;
@@ -22,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -32,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * needed to undo it.
  */
 public final class PolicyImpact implements Definitions.Watcher {
+
+  private static final int MAX_LOCKOUTS = 1_000;
 
   private final Impacts impacts;
   private final boolean isPlan;
@@ -110,6 +114,7 @@ public final class PolicyImpact implements Definitions.Watcher {
                 prospects.put(
                     queue.ref().id(), new Impacts.Prospect(queue, policies.settings(queue))));
     List<String> undoCommands = new ArrayList<>();
+    List<Lockout> lockouts = new ArrayList<>();
     for (CatalogChange change : changes) {
       if (change instanceof CatalogChange.ChangeQueue c) {
         QueueDefinition queue = catalog.queue(c.id());
@@ -117,6 +122,7 @@ public final class PolicyImpact implements Definitions.Watcher {
           prospects.put(
               c.id(), new Impacts.Prospect(queue, policies.settings(queue.withArguments(c.to()))));
           undoCommands.add(ChangeCommand.of(queue, c.changedNames(), c.from()));
+          lockoutBy(c, queue).filter(one -> lockouts.size() < MAX_LOCKOUTS).ifPresent(lockouts::add);
         }
       } else if (change instanceof CatalogChange.DeleteQueue c) {
         prospects.remove(c.id()); // its messages count with its deletion
@@ -126,17 +132,24 @@ public final class PolicyImpact implements Definitions.Watcher {
         .of(List.copyOf(prospects.values()), policies, new LetterRoutes(catalog, changes, policies))
         .thenCompose(
             found -> {
-              impact =
-                  found.getRemovalsCount() == 0
-                      ? found
-                      : found.toBuilder()
-                          .addAllFormerPolicies(formerPolicies(changes))
-                          .addAllQueueUndoCommands(undoCommands)
-                          .build();
+              ChangeImpact.Builder all = found.toBuilder().addAllLockouts(lockouts);
+              if (found.getRemovalsCount() > 0) {
+                all.addAllFormerPolicies(formerPolicies(changes))
+                    .addAllQueueUndoCommands(undoCommands);
+              }
+              impact = all.build();
               return isPlan
                   ? completedFuture(null)
                   : NewEntries.watch(impacts, impact).thenAccept(watched -> entries = watched);
             });
+  }
+
+  private static Optional<Lockout> lockoutBy(
+      CatalogChange.ChangeQueue change, QueueDefinition queue) {
+    Lockout.Builder lockout = Lockout.newBuilder().setVhost(queue.vhost()).setQueue(queue.name());
+    return Optional.of(QueueChange.describe(queue, change))
+        .filter(outcome -> outcome.hasForgottenArguments())
+        .map(outcome -> lockout.setArguments(outcome.getForgottenArguments()).build());
   }
 
   /** The impact, with the entries of the trash if the changes were made. */

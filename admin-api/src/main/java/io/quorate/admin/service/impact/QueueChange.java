@@ -105,7 +105,8 @@ public record QueueChange(
             services.executor());
   }
 
-  private ChangeQueueResponse.Builder describe(QueueDefinition queue, ChangeQueue change) {
+  static ChangeQueueResponse.Builder describe(QueueDefinition queue, ChangeQueue change) {
+    boolean isStrict = change.isStrict();
     ChangeQueueResponse.Builder response = ChangeQueueResponse.newBuilder();
     for (String one : change.changedNames()) {
       ArgumentChange.Builder entry = response.addChangesBuilder().setName(one);

@@ -7,6 +7,7 @@ import io.quorate.admin.Structs;
 import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.v1.ChangeImpact;
 import io.quorate.admin.v1.FormerPolicy;
+import io.quorate.admin.v1.Lockout;
 import io.quorate.admin.v1.QueueRemoval;
 import io.quorate.raftqueue.system.PlainText;
 import java.io.PrintWriter;
@@ -25,18 +26,35 @@ public final class ImpactLines {
 
   /** Ends the command unless the change is harmless or the user agrees. */
   public static void confirm(RootCommand root, Deletion options, ChangeImpact impact) {
-    if (impact.getRemovalsCount() > 0) {
-      root.confirm(options, removals(impact), impact.getText());
+    if (!effects(impact).isEmpty()) {
+      ask(root, options, effects(impact), impact);
     }
   }
 
   /** Asks for a change that has an effect of its own, also if it removes no message. */
   public static void confirm(
       RootCommand root, Deletion options, String effect, ChangeImpact impact) {
-    root.confirm(
-        options,
-        removals(impact),
-        impact.getRemovalsCount() == 0 ? effect : effect + ", and " + impact.getText());
+    List<String> effects = effects(impact);
+    effects.add(0, effect);
+    ask(root, options, effects, impact);
+  }
+
+  private static void ask(
+      RootCommand root, Deletion options, List<String> effects, ChangeImpact impact) {
+    List<String> details = removals(impact);
+    lockouts(impact).forEach(line -> details.add("  " + line));
+    root.confirm(options, details, String.join(", and ", effects));
+  }
+
+  private static List<String> effects(ChangeImpact impact) {
+    List<String> effects = new ArrayList<>();
+    if (impact.getRemovalsCount() > 0) {
+      effects.add(impact.getText());
+    }
+    if (impact.getLockoutsCount() > 0) {
+      effects.add("lock out programs that still declare earlier arguments");
+    }
+    return effects;
   }
 
   /** A change that has taken effect already removes nothing when it is repeated. */
@@ -49,6 +67,7 @@ public final class ImpactLines {
 
   /** Prints nothing for a harmless change. */
   public static void print(ChangeImpact impact, boolean isPlan, PrintWriter out) {
+    lockouts(impact).stream().map(PlainText::printable).forEach(out::println);
     if (impact.getRemovalsCount() == 0) {
       return;
     }
@@ -64,14 +83,33 @@ public final class ImpactLines {
   private static List<String> removals(ChangeImpact impact) {
     List<String> lines = new ArrayList<>();
     for (QueueRemoval one : impact.getRemovalsList().stream().limit(MAX_SHOWN).toList()) {
-      String vhost = one.getVhost().equals("/") ? "" : " in virtual host '" + one.getVhost() + "'";
-      lines.add("  queue %s%s: %s".formatted(one.getQueue(), vhost, one.getText()));
+      lines.add("  %s: %s".formatted(queue(one.getVhost(), one.getQueue()), one.getText()));
     }
     int further = impact.getRemovalsCount() + impact.getOmittedRemovals() - lines.size();
     if (further > 0) {
       lines.add("  and " + further + " more");
     }
     return lines;
+  }
+
+  private static List<String> lockouts(ChangeImpact impact) {
+    List<String> lines = new ArrayList<>();
+    for (Lockout one : impact.getLockoutsList().stream().limit(MAX_SHOWN).toList()) {
+      String arguments = Arguments.text(one.getArguments());
+      lines.add(
+          "%s: declarations with these earlier arguments are refused: %s"
+              .formatted(
+                  queue(one.getVhost(), one.getQueue()),
+                  arguments.isEmpty() ? "(none)" : arguments));
+    }
+    if (impact.getLockoutsCount() > MAX_SHOWN) {
+      lines.add("further queues refuse their earlier arguments too");
+    }
+    return lines;
+  }
+
+  private static String queue(String vhost, String name) {
+    return "queue " + name + (vhost.equals("/") ? "" : " in virtual host '" + vhost + "'");
   }
 
   /** The limits come first, because a queue that still has the limit takes no message back. */

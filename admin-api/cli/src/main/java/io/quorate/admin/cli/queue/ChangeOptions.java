@@ -78,11 +78,6 @@ final class ChangeOptions {
     String outcome = reply.getChangesCount() == 0 ? " keeps its arguments" : " is changed";
     lines.add("queue " + name + outcome + Words.onlyPlanned(options.plan));
     reply.getChangesList().forEach(change -> lines.add(line(change)));
-    if (reply.hasForgottenArguments()) {
-      lines.add(
-          "declarations with these earlier arguments are refused: "
-              + QueueText.arguments(reply.getForgottenArguments()));
-    }
     lines.add(
         reply.hasPreviousArguments()
             ? "declarations may also have the previous arguments: "
