@@ -106,8 +106,19 @@ class QueueChangeTest extends ThreeNodeFixture {
       String queue = "ü".repeat(length / 2) + length;
       declare(queue, Map.of(LENGTH, 1), List.of());
       assertThat(refusal(queue, Map.of(LENGTH, 100_000)))
-          .matches(".*current is '1'(; run: .* x-max-length=100000|; see '.* --help')?");
+          .matches(".*(; run: .* x-max-length=100000|current is '1'(; see '.* --help')?)");
     }
+  }
+
+  @Test
+  void theCommandForTwoArgumentsFitsIntoAReply() throws Exception {
+    declare("orders.incoming", Map.of(), List.of());
+
+    assertThat(refusal("orders.incoming", Map.of(DEAD_LETTERS, "orders.dead", LENGTH, 100_000)))
+        .isEqualTo(
+            "PRECONDITION_FAILED - inequivalent arg 'x-dead-letter-exchange' for queue"
+                + " 'orders.incoming' in vhost '/'; run: quorate queue change orders.incoming"
+                + " --argument x-dead-letter-exchange=orders.dead --argument x-max-length=100000");
   }
 
   @Test

@@ -13,6 +13,7 @@ public final class ChangeCommand {
 
   private static final String NAME = "quorate queue change";
   private static final String ADVICE = "; run: ";
+  private static final String VALUES = ": received ";
 
   /** The command line sends numbers as doubles. */
   private static final long MAX_INTEGER = 999_999_999_999_999L;
@@ -79,8 +80,9 @@ public final class ChangeCommand {
   }
 
   /**
-   * The forms of any error text for a reply of limited size, the longest first. A command must not
-   * be cut, because the rest could be valid and set a lower limit.
+   * The forms of any error text for a reply of limited size, the best first. A command must not
+   * be cut, because the rest could be valid and set a lower limit. The values of the first
+   * difference yield to the command, which has the received ones too.
    */
   public static List<String> formsOf(String error) {
     int start = error.indexOf(ADVICE + NAME);
@@ -88,6 +90,8 @@ public final class ChangeCommand {
       return List.of(error);
     }
     String bare = error.substring(0, start);
-    return List.of(error, bare + "; see '" + NAME + " --help'", bare);
+    int values = bare.indexOf(VALUES);
+    String brief = values < 0 ? error : bare.substring(0, values) + error.substring(start);
+    return List.of(error, brief, bare + "; see '" + NAME + " --help'", bare);
   }
 }
