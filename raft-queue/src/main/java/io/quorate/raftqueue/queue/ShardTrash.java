@@ -151,7 +151,12 @@ public final class ShardTrash {
    * @param newLimits those that remove the records; none for a trim
    */
   void addRecords(
-      TrashLabel label, DropLimits newLimits, StreamState stream, long from, long before, long nowMs) {
+      TrashLabel label,
+      DropLimits newLimits,
+      StreamState stream,
+      long from,
+      long before,
+      long nowMs) {
     TrashedQueue entry = openEntry(label, nowMs, open -> open.isFollowedBy(from));
     remove(entry);
     entry.takeRecords(stream, from, before, nowMs);

@@ -337,7 +337,8 @@ class StreamTrashPropertyTest {
       Entry expected = entries.get(entry.record().getNumber());
       TrashLabel label = entry.record().getLabel();
       assertThat(label.getDisposal().getCause()).isEqualTo(expected.cause);
-      assertThat(LimitCodec.decode(entry.record().getGrowth().getNewLimits())).isEqualTo(expected.removing);
+      assertThat(LimitCodec.decode(entry.record().getGrowth().getNewLimits()))
+          .isEqualTo(expected.removing);
       assertThat(entry.summary().getRemaining()).isEqualTo(expected.offsets.size());
       assertThat(read(entry.stream())).isEqualTo(List.copyOf(expected.offsets));
       expected.offsets.forEach(offset -> needed.add(segments.floor(offset)));

@@ -81,7 +81,10 @@ public record Impacts(Services services, UserDefinition user, long replyMs, long
   }
 
   private ChangeImpact describe(
-      List<Prospect> prospects, Map<Long, RemovalForecast> found, PolicyChoice policies, LetterRoutes routes) {
+      List<Prospect> prospects,
+      Map<Long, RemovalForecast> found,
+      PolicyChoice policies,
+      LetterRoutes routes) {
     ChangeImpact.Builder impact = ChangeImpact.newBuilder();
     List<QueueRemoval.Builder> removals = new ArrayList<>();
     List<Trash.Size> sizes = new ArrayList<>();
@@ -94,7 +97,8 @@ public record Impacts(Services services, UserDefinition user, long replyMs, long
       } else if (!forecast.parts().isEmpty()) {
         impact.setQueues(impact.getQueues() + 1);
         for (Part part : forecast.parts()) {
-          QueueRemoval.Builder removal = count(part, withFate(prospect, part, policies, routes), impact);
+          QueueRemoval.Builder removal =
+              count(part, withFate(prospect, part, policies, routes), impact);
           removals.add(removal);
           if (removal.getFate().equals(TRASH)) {
             sizes.add(Trash.Size.estimate(queue, part.messages(), part.bytes()));

@@ -122,7 +122,9 @@ public final class PolicyImpact implements Definitions.Watcher {
           prospects.put(
               c.id(), new Impacts.Prospect(queue, policies.settings(queue.withArguments(c.to()))));
           undoCommands.add(ChangeCommand.of(queue, c.changedNames(), c.from()));
-          lockoutBy(c, queue).filter(one -> lockouts.size() < MAX_LOCKOUTS).ifPresent(lockouts::add);
+          lockoutBy(c, queue)
+              .filter(one -> lockouts.size() < MAX_LOCKOUTS)
+              .ifPresent(lockouts::add);
         }
       } else if (change instanceof CatalogChange.DeleteQueue c) {
         prospects.remove(c.id()); // its messages count with its deletion

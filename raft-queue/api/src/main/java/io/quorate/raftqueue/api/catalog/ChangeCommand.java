@@ -80,9 +80,9 @@ public final class ChangeCommand {
   }
 
   /**
-   * The forms of any error text for a reply of limited size, the best first. A command must not
-   * be cut, because the rest could be valid and set a lower limit. The values of the first
-   * difference yield to the command, which has the received ones too.
+   * The forms of any error text for a reply of limited size, the best first. A command must not be
+   * cut, because the rest could be valid and set a lower limit. The values of the first difference
+   * yield to the command, which has the received ones too.
    */
   public static List<String> formsOf(String error) {
     int start = error.indexOf(ADVICE + NAME);
