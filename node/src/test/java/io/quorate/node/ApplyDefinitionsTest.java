@@ -170,6 +170,19 @@ class ApplyDefinitionsTest extends ThreeNodeFixture {
   }
 
   @Test
+  void aRollbackNamesTheMessagesInTheTrash() throws Exception {
+    declare("r.old", null, numbers(2));
+    succeed(
+        "definitions apply " + file("'queues': [{$, 'name': 'r.new'}]") + " --prune ^r\\. --force");
+
+    String output = succeed("definitions apply " + file("'queues': [{$, 'name': 'r.old'}]"));
+
+    assertThat(output).contains("queue 'r.old' in vhost '/' starts empty");
+    succeed(output.replaceFirst("(?s).*quorate (trash restore --id \\S+).*", "$1"));
+    assertThat(drain("r.old")).containsExactlyElementsOf(numbers(2));
+  }
+
+  @Test
   void onlyAnUnusedQueueIsPrunedWithoutForce() throws Exception {
     declare("u.queue", Map.of("x-queue-type", "quorum"), List.of());
     declare("u.stream", STREAM, List.of());
@@ -224,6 +237,22 @@ class ApplyDefinitionsTest extends ThreeNodeFixture {
 
     assertThat(succeed("definitions diff " + file + " --prune ^off --force"))
         .contains("it has 1 message and 0 consumers, and is gone for ever");
+  }
+
+  @Test
+  void aPolicyOfTheSameFileThatTurnsTheTrashOnIsForeseen() throws Exception {
+    String policy =
+        "'policies': [{$, 'name': 'on', 'pattern': '^on', 'definition': {'trash': %s}}]";
+    succeed(
+        "definitions apply "
+            + file(policy.formatted(false), "'exchanges': [{$, 'name': 'on.e', 'type': 'topic'}]"));
+    declare("on.old", null, numbers(1));
+    String rest = file(policy.formatted(true)) + " --prune ^on --force";
+
+    assertThat(succeed("definitions diff " + rest))
+        .contains("it goes to the trash", "0 consumers, and goes to the trash");
+    assertThat(succeed("definitions apply " + rest))
+        .contains("it is in the trash", "it had 1 message and 0 consumers, and is in the trash");
   }
 
   @Test

@@ -2,8 +2,13 @@ package io.quorate.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.google.gson.JsonParser;
 import io.quorate.admin.cli.Quorate;
+import io.quorate.admin.cli.text.Terminal;
 import io.quorate.admin.definitions.AcceptingBridges;
 import io.quorate.admin.definitions.CatalogBroker;
 import io.quorate.admin.grpc.AdminServer;
@@ -14,11 +19,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** {@code quorate definitions}, with a catalog and an admin server. */
 @Tag("commands")
@@ -53,13 +60,115 @@ class DefinitionsCommandTest {
   }
 
   private TestCluster.Result quorate(String... args) {
+    return quorate(Terminal.NONE, args);
+  }
+
+  private TestCluster.Result quorate(Terminal terminal, String... args) {
     return TestCluster.run(
+        terminal,
         Map.of(
             Quorate.ENVIRONMENT_VARIABLE,
             "127.0.0.1:" + server.port(),
             "QUORATE_KEY",
             directory.resolve("operator.key").toString()),
         args);
+  }
+
+  /** A user who does something else before the answer yes. */
+  private record SlowUser(Runnable meanwhile) implements Terminal {
+    @Override
+    public boolean isPresent() {
+      return true;
+    }
+
+    @Override
+    public Size size() {
+      return Size.UNKNOWN;
+    }
+
+    @Override
+    public String ask(String question, boolean isSecret) {
+      meanwhile.run();
+      return "y";
+    }
+  }
+
+  /** A file with a queue, and a binding to it for each key. */
+  private String withBindings(String... keys) throws Exception {
+    String binding =
+        "{'vhost': '/', 'source': 'amq.topic', 'destination': 'q', 'routing_key': '%s'}";
+    String text =
+        "{'vhosts': [{'name': '/'}], 'queues': [{'vhost': '/', 'name': 'q'}], 'bindings': %s}"
+            .formatted(Stream.of(keys).map(binding::formatted).toList());
+    return Files.writeString(Files.createTempFile(directory, "", ".json"), text.replace('\'', '"'))
+        .toString();
+  }
+
+  @Test
+  void whatIsDeclaredWhileTheQuestionWaitsIsNotRemoved() throws Exception {
+    quorate("definitions", "apply", withBindings("old"));
+    String further = withBindings("unseen");
+    String[] prune = {"definitions", "apply", withBindings(), "--prune"};
+
+    TestCluster.Result refused =
+        quorate(new SlowUser(() -> quorate("definitions", "apply", further)), prune);
+
+    assertThat(refused.code()).isEqualTo(1);
+    assertThat(refused.out()).contains("no longer those that were confirmed");
+    assertThat(cluster.catalog.bindings("/")).hasSize(2);
+    assertThat(quorate(new SlowUser(() -> {}), prune).out()).contains("2 removed.");
+    assertThat(cluster.catalog.bindings("/")).isEmpty();
+  }
+
+  @Test
+  void aFileThatBecomesThePatternIsNamed() {
+    assertThat(quorate("definitions", "apply", "--plan", "--prune", "v1.json").err())
+        .contains("--prune has taken 'v1.json' as its PATTERN, so write FILE before --prune");
+    assertThat(quorate("definitions", "apply", "--prune").err())
+        .contains("'FILE'")
+        .doesNotContain("has taken");
+  }
+
+  @Test
+  void aNodeThatEndsDuringAnApplyLeavesItIncomplete() throws Exception {
+    cluster.isLost =
+        request -> {
+          server.close();
+          return true;
+        };
+
+    assertThat(quorate("definitions", "apply", withBindings()).err())
+        .contains("the apply may be incomplete; repeat the command")
+        .doesNotContain("--ca", "--endpoint");
+    assertThat(quorate("definitions", "apply", withBindings()).err())
+        .contains("no node replied")
+        .doesNotContain("incomplete");
+  }
+
+  @Test
+  void anInterruptedPruneLeavesItsUndoInTheOutputAndInTheLog() throws Exception {
+    quorate("definitions", "apply", withBindings("a", "b"));
+    int second = cluster.requests + 2;
+    cluster.isLost = request -> request >= second;
+    Logger logger = (Logger) LoggerFactory.getLogger("io.quorate.admin.definitions.StepSender");
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.start();
+    logger.setLevel(Level.INFO);
+    logger.addAppender(log);
+
+    TestCluster.Result cut = quorate("definitions", "apply", withBindings(), "--prune");
+    logger.detachAppender(log);
+    logger.setLevel(null);
+
+    assertThat(cut.code()).isEqualTo(1);
+    assertThat(cluster.catalog.bindings("/")).hasSize(1);
+    assertThat(cut.err())
+        .contains("  quorate binding add amq.topic q a\n", "  quorate binding add amq.topic q b\n")
+        .contains("the apply stopped");
+    assertThat(log.list)
+        .extracting(ILoggingEvent::getFormattedMessage)
+        .contains(
+            "definitions: removing binding of queue 'q' to exchange 'amq.topic' in vhost '/': {\"routing_key\":\"a\"}");
   }
 
   @Test

@@ -252,8 +252,10 @@ public final class Definitions {
                     key -> vhosts.contains(key.vhost()) && prune.isFoundIn(key.name()),
                     bridges::localEnds));
     Catalog catalog = broker.catalog();
-    List<Step> steps = Planner.plan(Definition.allOf(catalog, vhosts), wanted, goal);
+    List<Definition> present = Definition.allOf(catalog, vhosts);
+    List<Step> steps = Planner.plan(present, wanted, goal);
     Omissions omissions = new Omissions(catalog, report, reader, wanted);
-    return new Plan(report, new Trial(catalog, report, omissions, goal).run(steps, changes));
+    List<Step> passed = new Trial(catalog, report, omissions, goal).run(steps, changes);
+    return new Plan(report, FallbackRoutes.putFirst(passed, present, goal));
   }
 }

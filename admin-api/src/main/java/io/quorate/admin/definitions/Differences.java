@@ -1,14 +1,19 @@
 package io.quorate.admin.definitions;
 
 import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import com.google.protobuf.Value;
 import io.quorate.admin.Structs;
 import io.quorate.admin.definitions.Step.Action;
 import io.quorate.admin.v1.DefinitionDifference;
 import io.quorate.admin.v1.FieldDifference;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -28,7 +33,7 @@ public record Differences(List<DefinitionDifference> listed, int omitted) {
 
   /** Where the room does not suffice, a reviewer needs the earlier ones more. */
   private static final List<Action> BY_WEIGHT =
-      List.of(Action.REMOVE, Action.DIFFER, Action.CHANGE, Action.ADD);
+      List.of(Action.REMOVE, Action.DIFFER, Action.RENEW, Action.CHANGE, Action.ADD);
 
   /**
    * @param maxBytes of the listed messages
@@ -51,6 +56,34 @@ public record Differences(List<DefinitionDifference> listed, int omitted) {
       }
     }
     return new Differences(new ArrayList<>(listed.values()), all - listed.size());
+  }
+
+  /** The name and the values of a definition in one line, the same on each node. */
+  static String textOf(Definition definition) {
+    Fields fields = new Fields(definition);
+    JsonObject values = new JsonObject();
+    fields.names().forEach(name -> values.add(name, fields.shown(name)));
+    return definition.name() + ": " + values;
+  }
+
+  /**
+   * Tells the removals of one plan from those of another, whatever their order. A queue that was
+   * deleted and declared again is another one.
+   */
+  static String digestOfRemovals(List<Step> steps) {
+    MessageDigest digest;
+    try {
+      digest = MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(e); // each JVM has it
+    }
+    steps.stream()
+        .filter(step -> step.action() == Action.REMOVE)
+        .map(Step::definition)
+        .map(one -> (one.queue() == null ? "" : one.queue().ref().id()) + textOf(one) + "\n")
+        .sorted()
+        .forEachOrdered(line -> digest.update(line.getBytes(StandardCharsets.UTF_8)));
+    return HexFormat.of().formatHex(digest.digest());
   }
 
   private static DefinitionDifference describe(Step step) {

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * IllegalArgumentException} if a value has another type.
  */
 public record JsonItem(JsonObject json) {
+
+  private static final Pattern SECRET_KEY = Pattern.compile("password|secret|^(hash|salt)$");
 
   public static JsonItem of(JsonElement element) {
     if (element instanceof JsonObject object) {
@@ -139,7 +142,8 @@ public record JsonItem(JsonObject json) {
     try {
       return has(key) ? of(json.get(key)) : new JsonItem(new JsonObject());
     } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException("'" + key + "': " + e.getMessage(), e);
+      throw new IllegalArgumentException(
+          "'%s': expected an object, got %s".formatted(key, shown(key, json.get(key))));
     }
   }
 
@@ -207,12 +211,20 @@ public record JsonItem(JsonObject json) {
 
   static IllegalArgumentException invalid(String key, String expected, JsonElement value) {
     return new IllegalArgumentException(
-        "invalid '%s': expected %s, got %s".formatted(key, expected, shortened(value)));
+        "invalid '%s': expected %s, got %s".formatted(key, expected, shown(key, value)));
   }
 
-  /** For an error, which is logged: it ends where an address with its password could follow. */
+  /** A password of the wrong type is still a password. */
+  private static String shown(String key, JsonElement value) {
+    if (!SECRET_KEY.matcher(key).find()) {
+      return shortened(value);
+    }
+    return value instanceof JsonPrimitive one && one.isNumber() ? "a number" : "another type";
+  }
+
+  /** For an error, which is logged: it ends where a password could follow, as in an address. */
   public static String shortened(JsonElement value) {
-    String text = value.toString().replaceFirst("(?s)(://|secret).*", "$1…");
+    String text = value.toString().replaceFirst("(?s)(://|secret|password).*", "$1…");
     return text.length() > 100 ? text.substring(0, 100) + "…" : text;
   }
 }

@@ -22,6 +22,11 @@ final class JsonValues {
       Pattern.compile(
           "(src-|dest-)?(queue|exchange|exchange-key|protocol|delete-after)|ack-mode|upstream");
 
+  /** The keys whose numbers are counts and times. Any other number can be a PIN. */
+  private static final Pattern NUMBER_KEY =
+      Pattern.compile(
+          "(src-)?(prefetch-count|delete-after(-duration)?)|reconnect-delay|max-hops|expires|message-ttl");
+
   private JsonValues() {}
 
   /** What an import would read from the export of a value. */
@@ -50,13 +55,25 @@ final class JsonValues {
    * @param key of the part; empty for the whole value
    */
   static JsonElement withoutSecrets(String key, JsonElement value) {
+    return withoutSecrets(key, value, true);
+  }
+
+  /**
+   * @param isKnown false within a part, such as headers, where users choose the keys
+   */
+  private static JsonElement withoutSecrets(String key, JsonElement value, boolean isKnown) {
     if (value instanceof JsonObject table) {
       JsonObject open = new JsonObject();
-      table.asMap().forEach((name, inner) -> open.add(name, withoutSecrets(name, inner)));
+      table
+          .asMap()
+          .forEach(
+              (name, inner) ->
+                  open.add(name, withoutSecrets(name, inner, isKnown && key.isEmpty())));
       return open;
     }
     return value instanceof JsonPrimitive one
-            && (!one.isString() || OPEN_KEY.matcher(key).matches())
+            && (one.isBoolean()
+                || (isKnown && (one.isString() ? OPEN_KEY : NUMBER_KEY).matcher(key).matches()))
         ? value
         : HIDDEN;
   }

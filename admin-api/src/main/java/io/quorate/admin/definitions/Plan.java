@@ -7,6 +7,8 @@ import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A checked file: the steps that the catalog accepts, and what is wrong with the others. */
@@ -33,6 +35,14 @@ public final class Plan {
     return steps.stream().filter(Step::isSent).map(Step::requireChange).toList();
   }
 
+  /** The virtual host and the name of each new queue. */
+  public Set<List<String>> addedQueues() {
+    return of(Action.ADD)
+        .filter(one -> one.kind() == Definition.Kind.QUEUES)
+        .map(one -> List.of(one.key().vhost(), one.key().name()))
+        .collect(Collectors.toSet());
+  }
+
   public List<QueueDefinition> removedQueues() {
     return of(Action.REMOVE).map(Definition::queue).filter(Objects::nonNull).toList();
   }
@@ -45,9 +55,26 @@ public final class Plan {
     return steps.stream().filter(step -> step.action() == action).map(Step::definition);
   }
 
+  /** Adds a warning that the definitions alone do not show. */
+  public void warn(String text) {
+    report.addWarning(text);
+  }
+
   /** Adds a refusal that the definitions alone do not show. */
   public void refuse(String text) {
     report.addRefused(text);
+  }
+
+  /**
+   * Refuses the plan unless it removes exactly what an earlier one has shown.
+   *
+   * @param digest of the removals in that plan's description
+   */
+  public void requireRemovals(String digest) {
+    if (!digest.equals(Differences.digestOfRemovals(steps))) {
+      refuse(
+          "the removals are no longer those that were confirmed, since the cluster has changed; check them again");
+    }
   }
 
   /** Whether the cluster would differ from the file after the steps. */
@@ -66,6 +93,7 @@ public final class Plan {
         .setAdded((int) of(Action.ADD).count())
         .setChanged((int) of(Action.CHANGE).count())
         .setRemoved((int) of(Action.REMOVE).count())
+        .setRemovalsDigest(Differences.digestOfRemovals(steps))
         .addAllDifferences(differences.listed())
         .setOmittedDifferences(differences.omitted())
         .addAllRefused(report.obstacles())

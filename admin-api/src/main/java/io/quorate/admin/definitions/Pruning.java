@@ -62,6 +62,7 @@ final class Pruning {
   private final Map<Resource, Definition> users = new HashMap<>();
 
   private final Set<Resource> removed = new HashSet<>();
+  private final Set<Resource> renewed = new HashSet<>();
   private final Set<Definition.Key> unbound = new HashSet<>();
   private final List<Step> steps = new ArrayList<>();
 
@@ -100,7 +101,7 @@ final class Pruning {
     for (Definition one : lacking) {
       BindingDefinition binding = one.binding();
       PolicyDefinition policy = one.policy();
-      if (binding != null && hasRemovedEnd(binding)) {
+      if (binding != null && goesWithItsEnd(binding)) {
         steps.add(Step.removal(one, null)); // the trash keeps it with that end
       } else if (binding != null && unbound.contains(one.key())) {
         steps.add(Step.removal(one, binding.toUnbind()));
@@ -248,6 +249,12 @@ final class Pruning {
         || removed.contains(Resource.destinationOf(binding));
   }
 
+  /** An exchange that is renewed must have vanished before the queues are deleted. */
+  private boolean goesWithItsEnd(BindingDefinition binding) {
+    return hasRemovedEnd(binding)
+        && !(binding.toQueue() && renewed.contains(Resource.sourceOf(binding)));
+  }
+
   private void noteStaying(Definition one, BindingDefinition binding) {
     outgoing.merge(Resource.sourceOf(binding), 1, Integer::sum);
     if (binding.toExchange()) {
@@ -280,6 +287,7 @@ final class Pruning {
 
   private void renew(Deque<Resource> vanishing) {
     for (Resource next = vanishing.poll(); next != null; next = vanishing.poll()) {
+      renewed.add(next);
       steps.add(Step.of(Step.Action.RENEW, definitionOf(next), null));
       detach(next, vanishing).forEach(one -> steps.add(Step.of(Step.Action.RENEW, one, null)));
     }

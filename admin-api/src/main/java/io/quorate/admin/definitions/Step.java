@@ -35,7 +35,10 @@ record Step(
     REFUSE
   }
 
-  /** The steps of a stage need those of the earlier stages. All additions precede all removals. */
+  /**
+   * The steps of a stage need those of the earlier stages. All additions precede all removals. An
+   * apply sends the {@link FallbackRoutes} before its policies.
+   */
   enum Stage {
     VHOSTS,
     POLICIES,
@@ -51,9 +54,10 @@ record Step(
     REMOVED_BINDINGS,
     /** They precede their queues, so that each has an entry of its own in the trash. */
     REMOVED_EXCHANGES,
-    REMOVED_QUEUES,
+    /** Publishers miss them meanwhile, so they do not wait for the leaders of removed queues. */
     RENEWED_EXCHANGES,
     RENEWED_BINDINGS,
+    REMOVED_QUEUES,
     REMOVED_POLICIES
   }
 

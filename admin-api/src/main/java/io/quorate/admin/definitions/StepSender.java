@@ -5,17 +5,20 @@ import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
-import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.message.DeleteCondition;
+import io.quorate.raftqueue.system.PlainText;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Sends the steps of a plan to the cluster, one stage after the other.
@@ -29,6 +32,8 @@ record StepSender(
     String verb,
     DeleteCondition condition,
     Consumer<Progress> onProgress) {
+
+  private static final Logger LOG = LoggerFactory.getLogger(StepSender.class);
 
   /** Changes that are in flight together. They share the entries of the log. */
   private static final int MAX_IN_FLIGHT = 1_000;
@@ -70,6 +75,7 @@ record StepSender(
       if (policy != null && !withPolicy.add(policy.vhost())) {
         break; // the order of policies decides which of them applies meanwhile
       }
+      logRemoval(steps.get(i));
       sent.add(send(steps.get(i)));
     }
     return CompletableFuture.allOf(sent.toArray(CompletableFuture[]::new))
@@ -82,11 +88,21 @@ record StepSender(
             });
   }
 
+  /**
+   * The trash keeps no policy and no single binding, and the reply with their values can get lost.
+   * The line precedes the request, which can take effect although it fails.
+   */
+  private static void logRemoval(Step step) {
+    if (step.action() == Step.Action.REMOVE) {
+      LOG.info(
+          "definitions: removing {}", PlainText.printable(Differences.textOf(step.definition())));
+    }
+  }
+
   /** Whoever has imported a shovel from an exchange may publish to it at once. */
   private CompletableFuture<?> send(Step step) {
-    QueueDefinition removed = step.definition().queue();
-    if (removed != null) {
-      return changes.deleteQueue(removed, condition);
+    if (step.change() instanceof CatalogChange.DeleteQueue) {
+      return changes.deleteQueue(Objects.requireNonNull(step.definition().queue()), condition);
     }
     CompletableFuture<?> made = changes.makeAsItIs(step.requireChange());
     if (step.change() instanceof CatalogChange.PutParameter put) {

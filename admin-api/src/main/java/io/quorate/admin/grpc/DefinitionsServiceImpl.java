@@ -154,6 +154,7 @@ final class DefinitionsServiceImpl implements Methods.Service {
                 options.hasVhost() ? options.getVhost() : null,
                 options.hasPrune() ? options.getPrune() : null,
                 options.getForce(),
+                options.hasRemovalsDigest() ? options.getRemovalsDigest() : null,
                 isOnlyDiff)
             .run(file, onProgress)
             .thenApply(diff -> ApplyDefinitionsResponse.newBuilder().setDiff(diff).build());

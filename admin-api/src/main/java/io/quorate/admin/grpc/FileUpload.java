@@ -80,7 +80,8 @@ final class FileUpload<Q, R> implements StreamObserver<Q> {
       received.complete(null);
       observer.onError(
           Status.RESOURCE_EXHAUSTED
-              .withDescription("this node imports another file; try again, or use another node")
+              .withDescription(
+                  "this node is busy with the diff, apply or import of another file; try again, or use another node")
               .asException());
       return;
     }

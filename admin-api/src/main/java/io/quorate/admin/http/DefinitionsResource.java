@@ -101,7 +101,12 @@ record DefinitionsResource(Services services) implements Routes.Resource {
             "/quorate/v1/definitions/" + verb,
             operation,
             summary + "; prune removes what it lacks, with a pattern only where that is found")
-        .query("vhost string", "prune boolean", "pattern string", "force boolean")
+        .query(
+            "vhost string",
+            "prune boolean",
+            "pattern string",
+            "force boolean",
+            "removals_digest string")
         .body(optionalFields());
   }
 
@@ -115,7 +120,13 @@ record DefinitionsResource(Services services) implements Routes.Resource {
     }
     String prune = call.flag("prune") ? call.query().getOrDefault("pattern", ".*") : null;
     return new DefinitionsChange(
-            services, call.user(), call.query().get("vhost"), prune, call.flag("force"), isOnlyDiff)
+            services,
+            call.user(),
+            call.query().get("vhost"),
+            prune,
+            call.flag("force"),
+            call.query().get("removals_digest"),
+            isOnlyDiff)
         .run(call.text(), progress -> {});
   }
 

@@ -16,6 +16,7 @@ import java.math.BigDecimal;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 class PlannerTest {
@@ -159,6 +160,96 @@ class PlannerTest {
             "remove policy low",
             "remove policy a-high");
     assertThat(steps(target.diff(next, "^o"))).endsWith("change queue q", "remove queue old");
+  }
+
+  @Test
+  void theRoutesOfAPolicyPrecedeItAndOtherBindingsFollowIt() {
+    String next =
+        file(
+            "'policies': [{$, 'name': 'p', 'pattern': '^q', 'apply-to': 'queues', 'definition': {'message-ttl': 1, 'dead-letter-exchange': 'dead'}}]",
+            "'exchanges': [{$, 'name': 'dead', 'type': 'fanout'}, {$, 'name': 'far', 'type': 'fanout'}]",
+            "'queues': [{$, 'name': 'late'}, {$, 'name': 'q'}]",
+            """
+            'bindings': [{$, 'source': 'amq.topic', 'destination': 'q'},
+              {$, 'source': 'dead', 'destination': 'far', 'destination_type': 'exchange'},
+              {$, 'source': 'far', 'destination': 'late'}]""");
+
+    assertThat(steps(target.diff(next, null)))
+        .containsExactly(
+            "add exchange dead",
+            "add exchange far",
+            "add queue late",
+            "add queue q",
+            "add binding far",
+            "add binding late",
+            "add policy p",
+            "add binding q");
+  }
+
+  @Test
+  void aNewTimeToLiveWaitsForTheRouteOfAQueueThatTheFileLacks() {
+    declare("q", false, Map.of("x-dead-letter-exchange", "amq.fanout"));
+    String next =
+        file(
+            "'policies': [{$, 'name': 'p', 'pattern': '^q', 'definition': {'message-ttl': 1}}]",
+            "'queues': [{$, 'name': 'late'}]",
+            "'bindings': [{$, 'source': 'amq.fanout', 'destination': 'late'}]");
+
+    assertThat(steps(target.diff(next, null)))
+        .containsExactly("add queue late", "add binding late", "add policy p");
+  }
+
+  @Test
+  void anAutoDeleteExchangeIsBackBeforeTheFirstQueueIsDeleted() {
+    String exchange = "'exchanges': [{$, 'name': 'e', 'type': 'topic', 'auto_delete': true}]";
+    target.apply(
+        file(
+            exchange,
+            "'queues': [{$, 'name': 'q'}]",
+            "'bindings': [{$, 'source': 'e', 'destination': 'q'}]"),
+        null);
+    DefinitionsDiff diff = target.diff(file(exchange), ALL);
+
+    assertThat(steps(diff))
+        .containsExactly("remove binding q", "renew exchange e", "remove queue q");
+    assertThat(diff.getDifferences(0).getIsImplied()).isFalse();
+    target.apply(file(exchange), ALL).assertEqualTo(file(exchange), ALL);
+  }
+
+  @Test
+  void onlyTheConfirmedRemovalsPass() {
+    String kept = queue("'durable': true");
+    String old = file("'queues': [{$, 'name': 'old'}]");
+    String digest = target.apply(old, null).diff(kept, ALL).getRemovalsDigest();
+    Predicate<String> isRefused =
+        confirmed -> {
+          Plan plan = target.plan(kept, ALL);
+          plan.requireRemovals(confirmed);
+          return plan.isRefused();
+        };
+
+    target.apply(kept, null);
+    assertThat(isRefused).as("the additions do not count").rejects(digest);
+    target.apply(kept, ALL).apply(old, null);
+    assertThat(isRefused).as("another queue has that name").accepts(digest);
+    String later = target.diff(kept, ALL).getRemovalsDigest();
+    declare("new", false, Map.of());
+    assertThat(isRefused).accepts(later);
+  }
+
+  @Test
+  void aNumberCanBeASecret() {
+    String file =
+        file(
+            "'users': [{'name': 'a', 'password': 4711}, {'name': 'b', 'password': ['4711']}, {'name': 'c', 'password_hash': 4711}, {'name': 'd', 'quorate_password_hash': '4711'}, [{'password': 4711}]]",
+            "'global_parameters': [{'name': 'g', 'value': 4711}]",
+            "'parameters': [{$, 'component': 'shovel', 'name': 's', 'value': {'reconnect-delay': 5, 'dest-headers': {'pin': 4711, 'expires': 4711, 'queue': '4711'}}}]");
+
+    DefinitionsDiff diff = target.diff(file, null).toBuilder().clearRemovalsDigest().build();
+
+    assertThat(diff.getRefusedList()).hasSize(5).anyMatch(text -> text.endsWith("got a number"));
+    assertThat(diff.toString()).doesNotContain("4711");
+    assertThat(values(diff.getDifferences(0))).contains("value.reconnect-delay null 5");
   }
 
   @Test

@@ -221,7 +221,16 @@ public final class TrashLabels {
 
   /** Why a deleted exchange does not go to the trash; null if it does. */
   public @Nullable String whyNotKept(ExchangeDefinition exchange) {
-    return isOff(catalog.policy(exchange), null)
+    return whyNotKept(exchange, catalog::policy);
+  }
+
+  /**
+   * @param policies gives the policy of an exchange
+   */
+  public @Nullable String whyNotKept(
+      ExchangeDefinition exchange,
+      Function<ExchangeDefinition, @Nullable PolicyDefinition> policies) {
+    return isOff(policies.apply(exchange), null)
         ? "a policy turns the trash off for this exchange"
         : whyDefinitionsNotKept();
   }

@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.regex.Pattern;
 import picocli.CommandLine;
 import picocli.CommandLine.MissingParameterException;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
@@ -50,9 +52,30 @@ final class Dashes {
             : refusal.getCommandLine().getUnmatchedArguments();
     boolean takesNames =
         !refusal.getCommandLine().getCommandSpec().positionalParameters().isEmpty();
-    return takesNames && unmatched.stream().anyMatch(word -> word.startsWith("-"))
-        ? text + "; write -- before a name that begins with a dash"
+    if (takesNames && unmatched.stream().anyMatch(word -> word.startsWith("-"))) {
+      return text + "; write -- before a name that begins with a dash";
+    }
+    return refusal instanceof MissingParameterException e
+            && e.getMissing().stream().anyMatch(ArgSpec::isPositional)
+        ? text + explainOptionalValue(e)
         : text;
+  }
+
+  /** An option whose value can be left out takes the next word, which may have been an operand. */
+  private static String explainOptionalValue(MissingParameterException refusal) {
+    for (OptionSpec option : refusal.getCommandLine().getCommandSpec().options()) {
+      for (String word : option.originalStringValues()) {
+        if (option.arity().min() < option.arity().max() && !word.equals(option.fallbackValue())) {
+          return "; %s has taken '%s' as its %s, so write %s before %1$s"
+              .formatted(
+                  option.longestName(),
+                  unmark(word),
+                  option.paramLabel(),
+                  refusal.getMissing().get(0).paramLabel());
+        }
+      }
+    }
+    return "";
   }
 
   private static String unmark(String word) {

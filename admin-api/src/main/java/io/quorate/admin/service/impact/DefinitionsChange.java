@@ -17,11 +17,13 @@ import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.stats.QueueStats;
+import io.quorate.raftqueue.api.trash.TrashEntry;
 import java.io.StringReader;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param vhost takes only the definitions of this virtual host; null for all
  * @param prune the pattern of what is removed if the file lacks it; null if nothing is
  * @param isForced whether a queue with messages or consumers may be removed
+ * @param removalsDigest of the diff that the user has confirmed; null without one
  */
 public record DefinitionsChange(
     Services services,
@@ -39,6 +42,7 @@ public record DefinitionsChange(
     @Nullable String vhost,
     @Nullable String prune,
     boolean isForced,
+    @Nullable String removalsDigest,
     boolean isOnlyDiff) {
 
   /** Half of what the command line reads of one response. */
@@ -46,6 +50,9 @@ public record DefinitionsChange(
 
   /** The differences take so many times their size while they become JSON. */
   private static final int COPIES = 16;
+
+  private static final String TRASHED =
+      "queue '%s' in vhost '%s' starts empty, and the trash has messages of a deleted queue of that name; to get them back: quorate trash restore --id %s";
 
   /**
    * A queue that is to be removed.
@@ -65,12 +72,35 @@ public record DefinitionsChange(
         .planApply(new StringReader(file), vhost, prune)
         .thenCompose(
             plan ->
-                figuresOf(plan.removedQueues())
+                warnOfTrashedMessages(plan)
+                    .thenCompose(warned -> figuresOf(plan.removedQueues()))
                     .thenComposeAsync(found -> run(plan, found, onProgress), services.executor()));
   }
 
   private long waitMs() {
     return services.settings().millis(AdminSettings.STATS_TIMEOUT);
+  }
+
+  /** Whoever rolls a prune back with the former file expects the messages of its queues too. */
+  private CompletableFuture<Void> warnOfTrashedMessages(Plan plan) {
+    Set<List<String>> added = plan.addedQueues();
+    if (added.isEmpty()) {
+      return completedFuture(null);
+    }
+    return services
+        .broker()
+        .trash()
+        .list(vhost, null, waitMs())
+        .thenAcceptAsync(
+            contents ->
+                contents.entries().stream()
+                    .filter(entry -> entry.cause().isDeletion())
+                    .filter(entry -> entry.state() == TrashEntry.State.KEPT)
+                    .filter(entry -> added.contains(List.of(entry.vhost(), entry.name())))
+                    .forEach(
+                        entry ->
+                            plan.warn(TRASHED.formatted(entry.name(), entry.vhost(), entry.id()))),
+            services.executor());
   }
 
   /** A silent leader shows as a queue without figures. */
@@ -85,6 +115,9 @@ public record DefinitionsChange(
     Map<List<String>, Load> loads = loadsOf(figures);
     if (!isForced) {
       loads.values().forEach(load -> refuseIfUsed(load, plan));
+    }
+    if (removalsDigest != null) {
+      plan.requireRemovals(removalsDigest);
     }
     List<CatalogChange> changes = plan.changes();
     Deletions deletions =

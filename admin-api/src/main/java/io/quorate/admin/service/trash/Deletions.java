@@ -1,21 +1,22 @@
 package io.quorate.admin.service.trash;
 
-import io.quorate.admin.service.QueueStatsCollector;
+import io.quorate.admin.service.QueueStatsCollector.Figures;
 import io.quorate.admin.v1.UndoOffer;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyChoice;
-import io.quorate.raftqueue.api.catalog.PolicyDefinition;
-import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.api.trash.DefinitionEntry;
 import io.quorate.raftqueue.api.trash.Trash;
 import io.quorate.raftqueue.api.trash.TrashEntry;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tells whether each of many queues and exchanges can return from the trash. It reads the trash
@@ -28,12 +29,16 @@ public final class Deletions {
   private final Map<Long, UndoOffer> ofQueues = new HashMap<>();
   private final Map<List<String>, UndoOffer> ofExchanges = new HashMap<>();
 
+  /** The queues that may have messages, which the trash takes as far as it has room. */
+  private final List<QueueDefinition> loaded = new ArrayList<>();
+
   /**
+   * @param queues with their transit queues, whose messages count as theirs
    * @param policies those that hold at the time of the deletions
    */
   public Deletions(
       Trash trash,
-      List<QueueStatsCollector.Figures> queues,
+      List<Figures> queues,
       List<ExchangeDefinition> exchanges,
       PolicyChoice policies) {
     this.trash = trash;
@@ -42,49 +47,83 @@ public final class Deletions {
             .mapToLong(DefinitionEntry::number)
             .max()
             .orElse(-1);
-    for (QueueStatsCollector.Figures one : queues) {
-      QueueDefinition queue = one.queue();
-      ofQueues.put(
-          queue.ref().id(),
-          unlessOff(
-              Undo.ofPlan(trash, queue, false, one.stats()),
-              policies.policy(queue, false),
-              policies.policy(queue, true)));
-    }
+    foresee(queues, policies);
     for (ExchangeDefinition one : exchanges) {
       ofExchanges.put(
-          List.of(one.vhost(), one.name()),
-          unlessOff(Undo.ofExchange(trash, one, true), policies.policy(one), null));
+          List.of(one.vhost(), one.name()), Undo.unless(trash.whyNotKept(one, policies)));
     }
   }
 
-  private static UndoOffer unlessOff(
-      UndoOffer offer, @Nullable PolicyDefinition policy, @Nullable PolicyDefinition ofOperator) {
-    Object isOn = QueueArgument.effectivePolicy(policy, ofOperator).get(PolicyDefinition.TRASH);
-    return Boolean.FALSE.equals(isOn) && offer.getObstacle().isEmpty()
-        ? UndoOffer.newBuilder().setObstacle("a policy turns the trash off for it").build()
-        : offer;
+  /** The queues share the room, and nobody knows which of their entries would yield. */
+  private void foresee(List<Figures> queues, PolicyChoice policies) {
+    Set<List<String>> withMessages = new HashSet<>();
+    List<Trash.Size> sizes = new ArrayList<>();
+    for (Figures one : queues) {
+      QueueStats stats = one.stats();
+      if (stats == null || stats.messages() > 0) {
+        withMessages.add(List.of(one.queue().vhost(), one.queue().source()));
+        if (stats != null && trash.whyNotKept(one.queue(), policies) == null) {
+          sizes.add(Undo.sizeOf(one.queue(), stats));
+        }
+      }
+    }
+    String noRoom = trash.whyNoRoom(sizes);
+    for (Figures one : queues) {
+      QueueDefinition queue = one.queue();
+      String obstacle = trash.whyNotKept(queue, policies);
+      if (obstacle == null && withMessages.contains(List.of(queue.vhost(), queue.name()))) {
+        loaded.add(queue);
+        obstacle = noRoom;
+      } else if (obstacle == null) {
+        obstacle = trash.whyDefinitionsNotKept();
+      }
+      ofQueues.put(queue.ref().id(), Undo.unless(obstacle));
+    }
   }
 
-  /** After the deletions, replaces the forecasts with the entries that they have left. */
+  /**
+   * After the deletions, replaces the forecasts with the entries that they have left. What has no
+   * entry keeps only an obstacle that follows from a rule, and else gets an empty offer.
+   */
   public CompletableFuture<Void> findEntries(long waitMs, Executor executor) {
-    CompletableFuture<List<TrashEntry>> withMessages =
+    CompletableFuture<Trash.Contents> listed =
         ofQueues.isEmpty()
-            ? CompletableFuture.completedFuture(List.of())
-            : trash.list(null, null, waitMs).thenApply(Trash.Contents::entries);
-    return withMessages.thenAcceptAsync(
-        entries -> {
-          trash.definitions().list(null, null).stream()
-              .filter(entry -> entry.number() > lastEntry)
-              .forEach(this::note);
-          for (TrashEntry entry : entries) {
-            if (entry.cause().isDeletion()) {
-              ofQueues.computeIfPresent(
-                  entry.queue().definition().ref().id(), (id, forecast) -> Undo.of(trash, entry));
-            }
-          }
-        },
-        executor);
+            ? CompletableFuture.completedFuture(new Trash.Contents(List.of(), List.of()))
+            : trash.list(null, null, waitMs);
+    return listed.thenAcceptAsync(this::note, executor);
+  }
+
+  private void note(Trash.Contents contents) {
+    loaded.forEach(queue -> ofQueues.put(queue.ref().id(), Undo.NEEDLESS));
+    trash.definitions().list(null, null).stream()
+        .filter(entry -> entry.number() > lastEntry)
+        .forEach(this::note);
+    // The entry of a definition says nothing of the messages.
+    loaded.stream()
+        .filter(queue -> contents.silentShards().contains(queue.ref().shard()))
+        .forEach(queue -> ofQueues.put(queue.ref().id(), Undo.NEEDLESS));
+    List<TrashEntry> entries =
+        contents.entries().stream()
+            .filter(entry -> entry.cause().isDeletion() && ofQueues.containsKey(queueIdOf(entry)))
+            .toList();
+    String noRoom =
+        trash.whyNoRoom(
+            entries.stream()
+                .filter(entry -> entry.state() != TrashEntry.State.YIELDED)
+                .map(Trash.Size::of)
+                .toList());
+    for (TrashEntry entry : entries) {
+      UndoOffer offer = Undo.of(trash, entry);
+      ofQueues.put(
+          queueIdOf(entry),
+          noRoom == null || offer.getEntry().isEmpty()
+              ? offer
+              : offer.toBuilder().setObstacle(noRoom).build());
+    }
+  }
+
+  private static long queueIdOf(TrashEntry entry) {
+    return entry.queue().definition().ref().id();
   }
 
   private void note(DefinitionEntry entry) {

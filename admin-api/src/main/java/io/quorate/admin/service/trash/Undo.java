@@ -31,7 +31,7 @@ public final class Undo {
     return UndoOffer.newBuilder().setObstacle(obstacle).build();
   }
 
-  private static UndoOffer unless(@Nullable String obstacle) {
+  static UndoOffer unless(@Nullable String obstacle) {
     return obstacle == null ? NEEDLESS : impossible(obstacle);
   }
 
@@ -83,7 +83,7 @@ public final class Undo {
             });
   }
 
-  private static Trash.Size sizeOf(QueueDefinition queue, QueueStats stats) {
+  static Trash.Size sizeOf(QueueDefinition queue, QueueStats stats) {
     long bytes = stats.details() == null ? stats.bytes() : stats.details().bytes();
     return Trash.Size.estimate(queue, stats.messages(), bytes);
   }

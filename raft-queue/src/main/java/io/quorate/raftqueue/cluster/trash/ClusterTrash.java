@@ -242,10 +242,15 @@ public final class ClusterTrash implements Trash, AutoCloseable {
   }
 
   @Override
+  public @Nullable String whyNotKept(QueueDefinition queue, PolicyChoice policies) {
+    return labels.whyNotKept(queue, policies::policy);
+  }
+
+  @Override
   public @Nullable String whySinglesNotKept(QueueDefinition queue, PolicyChoice policies) {
     return node.catalog().membership().level() < Release.LEVEL_5
         ? "the upgrade of the cluster is not finished"
-        : labels.whyNotKept(queue, policies::policy);
+        : whyNotKept(queue, policies);
   }
 
   @Override
@@ -345,6 +350,11 @@ public final class ClusterTrash implements Trash, AutoCloseable {
   @Override
   public @Nullable String whyNotKept(ExchangeDefinition exchange) {
     return labels.whyNotKept(exchange);
+  }
+
+  @Override
+  public @Nullable String whyNotKept(ExchangeDefinition exchange, PolicyChoice policies) {
+    return labels.whyNotKept(exchange, policies::policy);
   }
 
   @Override

@@ -248,7 +248,8 @@ public final class AdminClient implements AutoCloseable {
     return context == null ? builder.usePlaintext() : builder.sslContext(context);
   }
 
-  private static boolean isFromNode(StatusRuntimeException e) {
+  /** Whether a node has ended the call with an answer, so that its outcome is known. */
+  public static boolean isFromNode(StatusRuntimeException e) {
     Metadata trailers = e.getTrailers();
     return trailers != null && trailers.containsKey(AnsweringNode.KEY);
   }

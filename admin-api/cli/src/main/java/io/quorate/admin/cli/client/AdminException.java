@@ -22,7 +22,7 @@ public final class AdminException extends RuntimeException {
     return new AdminException(ExitCodes.INCOMPLETE, message);
   }
 
-  static AdminException unreachable(String message) {
+  public static AdminException unreachable(String message) {
     return new AdminException(ExitCodes.UNREACHABLE, message);
   }
 

@@ -250,17 +250,41 @@ public final class DefinitionsCommand extends CommandGroup {
   void apply(@Mixin Target target, @Mixin Deletion change) {
     DefinitionsFile file = DefinitionsFile.read(target.path, spec.commandLine().getErr());
     try (AdminClient client = root.connect()) {
-      if (change.plan || root.wouldAsk(change)) {
-        DefinitionsDiff plan = file.diff(client, target.toRequest());
-        if (change.plan || plan.getRefusedCount() > 0) {
-          show(plan);
-          return;
-        }
-        confirm(change, plan);
+      ApplyDefinitionsRequest request = target.toRequest();
+      DefinitionsDiff plan =
+          change.plan || root.wouldAsk(change) || request.hasPrune()
+              ? file.diff(client, request)
+              : DefinitionsDiff.getDefaultInstance();
+      if (change.plan || plan.getRefusedCount() > 0) {
+        show(plan);
+        return;
       }
-      DefinitionsDiff made = file.apply(client, target.toRequest());
+      if (root.wouldAsk(change)) {
+        confirm(change, plan);
+        request = request.toBuilder().setRemovalsDigest(plan.getRemovalsDigest()).build();
+      }
+      DefinitionsDiff made;
+      try {
+        made = file.apply(client, request);
+      } catch (AdminException e) {
+        printUndoOfInterrupted(plan);
+        throw e;
+      }
       ImpactLines.warnIfRepeated(root, change, client);
+      if (client.wasRepeated()) {
+        printUndoOfInterrupted(plan);
+      }
       show(made);
+    }
+  }
+
+  /** No reply names what an interrupted attempt has removed, so the plan has to stand in for it. */
+  private void printUndoOfInterrupted(DefinitionsDiff plan) {
+    if (plan.getRemoved() > 0) {
+      root.printNote("an attempt has failed, and may have made some of the planned removals");
+      PrintWriter err = spec.commandLine().getErr();
+      RemovalUndo.print(plan, err);
+      err.flush();
     }
   }
 
@@ -270,7 +294,7 @@ public final class DefinitionsCommand extends CommandGroup {
       return;
     }
     PrintWriter out = root.isJson() ? spec.commandLine().getErr() : spec.commandLine().getOut();
-    DiffText.print(plan.getDifferencesList(), plan.getOmittedDifferences(), out);
+    DiffText.print(plan, out);
     out.flush();
     String effect = "remove " + Words.count(plan.getRemoved(), "definition");
     long messages = plan.getRemovedMessages();
@@ -286,7 +310,7 @@ public final class DefinitionsCommand extends CommandGroup {
     root.print(
         diff,
         out -> {
-          DiffText.print(diff.getDifferencesList(), diff.getOmittedDifferences(), out);
+          DiffText.print(diff, out);
           print("Warnings:", diff.getWarningsList(), out);
           print("Refused:", diff.getRefusedList(), out);
           if (diff.getDifferencesCount() + diff.getWarningsCount() + diff.getRefusedCount() > 0) {

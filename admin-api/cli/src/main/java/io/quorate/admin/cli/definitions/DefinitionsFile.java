@@ -3,6 +3,7 @@ package io.quorate.admin.cli.definitions;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ClientCalls;
 import io.quorate.admin.cli.client.AdminClient;
@@ -21,6 +22,7 @@ import io.quorate.raftqueue.system.TextFile;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -48,27 +50,30 @@ record DefinitionsFile(Path path, ByteString content, PrintWriter err) {
             DefinitionsServiceGrpc.getImportDefinitionsMethod(),
             piece -> ImportDefinitionsRequest.newBuilder().setData(piece).build(),
             options,
+            options.getPlan() ? null : "import",
             (ImportDefinitionsResponse one) -> one.hasReport() ? null : one.getProgress())
         .getReport();
   }
 
   DefinitionsDiff diff(AdminClient client, ApplyDefinitionsRequest options) {
-    return compare(client, DefinitionsServiceGrpc.getDiffDefinitionsMethod(), options);
+    return compare(client, DefinitionsServiceGrpc.getDiffDefinitionsMethod(), options, null);
   }
 
   DefinitionsDiff apply(AdminClient client, ApplyDefinitionsRequest options) {
-    return compare(client, DefinitionsServiceGrpc.getApplyDefinitionsMethod(), options);
+    return compare(client, DefinitionsServiceGrpc.getApplyDefinitionsMethod(), options, "apply");
   }
 
   private DefinitionsDiff compare(
       AdminClient client,
       MethodDescriptor<ApplyDefinitionsRequest, ApplyDefinitionsResponse> method,
-      ApplyDefinitionsRequest options) {
+      ApplyDefinitionsRequest options,
+      @Nullable String change) {
     return upload(
             client,
             method,
             piece -> ApplyDefinitionsRequest.newBuilder().setData(piece).build(),
             options,
+            change,
             one -> one.hasDiff() ? null : one.getProgress())
         .getDiff();
   }
@@ -76,6 +81,7 @@ record DefinitionsFile(Path path, ByteString content, PrintWriter err) {
   /**
    * Returns the last response.
    *
+   * @param change what the call is named if it changes the cluster; else null
    * @param progressOf gives null for the last response
    */
   private <Q, R> R upload(
@@ -83,7 +89,9 @@ record DefinitionsFile(Path path, ByteString content, PrintWriter err) {
       MethodDescriptor<Q, R> method,
       Function<ByteString, Q> piece,
       Q options,
+      @Nullable String change,
       Function<R, @Nullable ImportProgress> progressOf) {
+    AtomicBoolean isCut = new AtomicBoolean();
     try {
       return client.stream(
           (channel, ms) -> {
@@ -91,11 +99,28 @@ record DefinitionsFile(Path path, ByteString content, PrintWriter err) {
                 ClientCalls.blockingBidiStreamingCall(channel, method, CallOptions.DEFAULT);
             AdminClient.read(call, ms); // the node serves this call
             Uploads.send(call, content, piece, options);
-            return awaitLast(call, progressOf);
+            try {
+              return awaitLast(call, progressOf);
+            } catch (StatusRuntimeException e) {
+              isCut.compareAndSet(false, !AdminClient.isFromNode(e));
+              throw e;
+            }
           });
     } catch (AdminException e) {
-      throw e.exitCode() == ExitCodes.FAILED ? AdminException.failed(path + ": " + e.text()) : e;
+      AdminException named =
+          e.exitCode() == ExitCodes.FAILED ? AdminException.failed(path + ": " + e.text()) : e;
+      throw change != null && isCut.get() ? incomplete(change, named) : named;
     }
+  }
+
+  /** The node had the file, so advice on addresses and certificates would mislead. */
+  private static AdminException incomplete(String change, AdminException last) {
+    String text =
+        "a node stopped answering after it had got the file, so the %s may be incomplete; repeat the command"
+            .formatted(change);
+    return last.exitCode() == ExitCodes.UNREACHABLE
+        ? AdminException.unreachable(text)
+        : last.withHint(text);
   }
 
   private <R> R awaitLast(

@@ -9,6 +9,7 @@ import io.quorate.admin.cli.text.Words;
 import io.quorate.admin.v1.DefinitionDifference;
 import io.quorate.admin.v1.DefinitionsDiff;
 import io.quorate.admin.v1.FieldDifference;
+import io.quorate.admin.v1.UndoOffer;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
@@ -18,8 +19,23 @@ final class DiffText {
 
   private DiffText() {}
 
+  static void print(DefinitionsDiff diff, PrintWriter out) {
+    print(diff.getDifferencesList(), diff.getOmittedDifferences(), diff.getApplied(), out);
+  }
+
+  /** For the plan of an import. */
   static void print(List<DefinitionDifference> differences, int omitted, PrintWriter out) {
-    differences.forEach(one -> print(one, out));
+    print(differences, omitted, false, out);
+  }
+
+  private static void print(
+      List<DefinitionDifference> differences, int omitted, boolean isApplied, PrintWriter out) {
+    for (DefinitionDifference one : differences) {
+      print(one, out);
+      if (one.hasUndo()) {
+        Screen.println(out, Colour.RED, "    " + loss(one, isApplied));
+      }
+    }
     if (omitted > 0) {
       out.println("and " + Words.count(omitted, "further difference"));
     }
@@ -29,6 +45,7 @@ final class DiffText {
     switch (one.getAction()) {
       case "add" -> print(one, "+ ", Colour.GREEN, out);
       case "remove" -> print(one, "- ", Colour.RED, out);
+      case "renew" -> print(one, "* ", Colour.YELLOW, out);
       case "change" -> print(one, "~ ", Colour.YELLOW, out);
       default -> print(one, "! ", Colour.MAGENTA, out);
     }
@@ -41,14 +58,14 @@ final class DiffText {
       String next = field.hasNewValue() ? text(field.getNewValue()) : "(none)";
       String values =
           switch (one.getAction()) {
-            case "add" -> next;
+            case "add", "renew" -> next;
             case "remove" -> old;
             default -> old + " -> " + next;
           };
       Screen.println(out, Colour.PLAIN, "    " + field.getName() + ": " + values);
     }
-    if (one.hasUndo()) {
-      Screen.println(out, colour, "    " + loss(one));
+    if (one.getAction().equals("renew")) {
+      Screen.println(out, colour, "    it vanishes for a moment, and is declared again");
     }
   }
 
@@ -57,10 +74,19 @@ final class DiffText {
     return Json.of(Structs.toObject(value)).toString();
   }
 
-  private static String loss(DefinitionDifference one) {
-    String obstacle = one.getUndo().getObstacle();
-    String fate =
-        obstacle.isEmpty() ? "goes to the trash" : "is gone for ever, because " + obstacle;
+  private static String fate(UndoOffer undo, boolean isApplied) {
+    String obstacle = undo.getObstacle();
+    if (!undo.getEntry().isEmpty()) {
+      return "is in the trash"
+          + (obstacle.isEmpty() ? "" : ", but may not stay, because " + obstacle);
+    } else if (!obstacle.isEmpty()) {
+      return "is gone for ever, because " + obstacle;
+    }
+    return isApplied ? "was not found in the trash" : "goes to the trash";
+  }
+
+  private static String loss(DefinitionDifference one, boolean isApplied) {
+    String fate = fate(one.getUndo(), isApplied);
     if (!one.getKind().equals("queue")) {
       return "it " + fate;
     }
@@ -70,7 +96,7 @@ final class DiffText {
                 + " and "
                 + Words.count(one.getConsumers(), "consumer")
             : "an unknown number of messages";
-    return "it has " + contents + ", and " + fate;
+    return (isApplied ? "it had " : "it has ") + contents + ", and " + fate;
   }
 
   static boolean hasSteps(DefinitionsDiff diff) {

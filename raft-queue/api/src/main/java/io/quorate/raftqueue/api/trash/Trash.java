@@ -85,6 +85,9 @@ public interface Trash {
   /** Why a purge or a deletion of this queue makes no entry; null if it makes one. */
   @Nullable String whyNotKept(QueueDefinition queue);
 
+  /** As {@link #whyNotKept(QueueDefinition)}, under other policies than the present ones. */
+  @Nullable String whyNotKept(QueueDefinition queue, PolicyChoice policies);
+
   /** Why single messages of a queue would not go to the trash under these policies; else null. */
   @Nullable String whySinglesNotKept(QueueDefinition queue, PolicyChoice policies);
 
@@ -123,6 +126,9 @@ public interface Trash {
 
   /** Why the deletion of this exchange makes no entry; null if it makes one. */
   @Nullable String whyNotKept(ExchangeDefinition exchange);
+
+  /** As {@link #whyNotKept(ExchangeDefinition)}, under other policies than the present ones. */
+  @Nullable String whyNotKept(ExchangeDefinition exchange, PolicyChoice policies);
 
   // ---- queues from a backup
 
