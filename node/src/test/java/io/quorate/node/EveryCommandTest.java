@@ -387,6 +387,8 @@ class EveryCommandTest {
               ? "max-length=5"
               : "src-uri=amqp://\nsrc-queue=in\ndest-uri=amqp://\ndest-queue=out";
       case "--argument", "--text-argument", "--header", "--text-header" -> "zip=01234";
+      case "--remove-argument" -> "x-max-length";
+      case "--prune" -> "^nothing$";
       case "--property" -> "content_type=text/plain";
       case "--limit" -> argument.typeInfo().isMap() ? "max-connections=5" : "1";
       case "NODE", "--node", "--position", "--last", "--priority", "--partitions", "--watch" -> "1";
