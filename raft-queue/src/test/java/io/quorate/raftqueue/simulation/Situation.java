@@ -12,7 +12,7 @@ enum Situation {
   TIMED_OUT_CONSUMER_IS_LAST_OF_AUTO_DELETE_QUEUE(5242),
 
   /** A takeover runs after its request has timed out, and ends a consumer that came later. */
-  TIMED_OUT_TAKEOVER_ENDS_CONSUMER(2_000_038),
+  TIMED_OUT_TAKEOVER_ENDS_CONSUMER(2_000_003),
 
   /** The twin's transaction has failed, and a further copy is stored although the twin is back. */
   KEY_HAS_PASSED_TO_COPY_OF_HELD_TWIN(499),
