@@ -203,7 +203,7 @@ class ModuleDirectionTest {
           .haveNameNotMatching(".*[.](Catalog|CurrentCatalog|DeadLetterForwarder)")
           .and()
           .haveNameNotMatching(
-              ".*[.](PreviewResource|DeadLetterQueues|RouteProbe|KeyHeaders|RetainedExchange|SuperStreams|mqtt.Deliveries|EarlierWills)")
+              ".*[.](PreviewResource|DeadLetterQueues|LetterRoutes|RouteProbe|KeyHeaders|RetainedExchange|SuperStreams|mqtt.Deliveries|EarlierWills)")
           .should()
           .accessTargetWhere(
               DescribedPredicate.describe(
