@@ -14,6 +14,7 @@ import io.quorate.frontend.core.consuming.AckSender;
 import io.quorate.frontend.core.publishing.Transaction;
 import io.quorate.raftqueue.api.access.AuditLog;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientChannel;
+import io.quorate.raftqueue.api.catalog.ChangeCommand;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -170,16 +171,15 @@ public final class Channel implements ChannelEndpoint {
       connection.close(error);
       return;
     }
-    log.warn("connection {}, channel {} closed: {}", connection, number, error.replyText());
+    String text = error.replyText(ChangeCommand::formsOf);
+    log.warn("connection {}, channel {} closed: {}", connection, number, text);
     if (error.replyCode() == ReplyCode.ACCESS_REFUSED) {
-      AuditLog.write(
-          "access", "refused", connection.user(), connection.toString(), error.replyText());
+      AuditLog.write("access", "refused", connection.user(), connection.toString(), text);
     }
     publisher.flushConfirms();
     state = State.CLOSING;
     output.write(
-        new ChannelClose(
-            error.replyCode().code(), error.replyText(), error.classId(), error.methodId()));
+        new ChannelClose(error.replyCode().code(), text, error.classId(), error.methodId()));
     if (isCloseReceived) {
       output.write(new ChannelCloseOk());
     }

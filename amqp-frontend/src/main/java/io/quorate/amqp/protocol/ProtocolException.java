@@ -1,7 +1,8 @@
 package io.quorate.amqp.protocol;
 
 import io.quorate.frontend.wire.OctetText;
-import io.quorate.raftqueue.api.catalog.ChangeCommand;
+import java.util.List;
+import java.util.function.Function;
 
 /**
  * An error that closes a channel or a connection with a reply code and a text. It has no stack
@@ -57,8 +58,17 @@ public final class ProtocolException extends RuntimeException {
    * a short string.
    */
   public String replyText() {
+    return replyText(List::of);
+  }
+
+  /**
+   * As {@link #replyText()}, with the first form of the text that needs no cut, or else the last.
+   *
+   * @param forms gives the forms of a text, the best first
+   */
+  public String replyText(Function<String, List<String>> forms) {
     String fitted = "";
-    for (String form : ChangeCommand.formsOf(replyCode.name() + " - " + message())) {
+    for (String form : forms.apply(replyCode.name() + " - " + message())) {
       fitted = OctetText.truncate(form, FieldWriter.MAX_SHORT_STRING_OCTETS);
       if (fitted.equals(form)) {
         break;

@@ -1,11 +1,10 @@
 package io.quorate.frontend.core.admin;
 
 import com.google.protobuf.ByteString;
-import java.io.IOException;
-import java.io.InputStreamReader;
-import java.io.Reader;
-import java.io.StringReader;
-import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CharsetDecoder;
+import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -31,27 +30,30 @@ final class TextSearch {
   }
 
   boolean isIn(String text) {
-    return isIn(new StringReader(text));
+    return match(0, text) == wanted.length;
   }
 
   /** Reads the bytes as UTF-8, so it also finds a text within binary data. */
   boolean isIn(ByteString body) {
-    return isIn(new InputStreamReader(body.newInput(), StandardCharsets.UTF_8));
-  }
-
-  private boolean isIn(Reader text) {
-    char[] part = new char[BUFFER];
+    CharsetDecoder decoder =
+        StandardCharsets.UTF_8.newDecoder().onMalformedInput(CodingErrorAction.REPLACE);
+    ByteBuffer bytes = body.asReadOnlyByteBuffer();
+    CharBuffer part = CharBuffer.allocate(BUFFER);
     int matched = 0;
-    try (text) {
-      for (int read = 0; read >= 0 && matched < wanted.length; read = text.read(part)) {
-        for (int i = 0; i < read && matched < wanted.length; i++) {
-          matched = extend(matched, fold(part[i]));
-        }
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    while (bytes.hasRemaining() && matched < wanted.length) {
+      decoder.decode(bytes, part.clear(), true);
+      matched = match(matched, part.flip());
     }
     return matched == wanted.length;
+  }
+
+  /** Continues a partial match of this length, and stops at a whole one. */
+  private int match(int length, CharSequence text) {
+    int matched = length;
+    for (int i = 0; i < text.length() && matched < wanted.length; i++) {
+      matched = extend(matched, fold(text.charAt(i)));
+    }
+    return matched;
   }
 
   private int extend(int matched, char next) {
