@@ -21,6 +21,8 @@ import io.quorate.bridge.remote.SourceKeeper;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.MqttBinding;
+import io.quorate.raftqueue.fetch.Fetch;
+import io.quorate.raftqueue.fetch.FileSource;
 import io.quorate.raftqueue.system.TextFile;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +45,7 @@ class ModuleDirectionTest {
   };
   private static final String[] RAFT_QUEUE_API = {
     "io.quorate.raftqueue.api..",
+    "io.quorate.raftqueue.fetch..",
     "io.quorate.raftqueue.pattern..",
     "io.quorate.raftqueue.settings..",
     "io.quorate.raftqueue.system..",
@@ -281,6 +284,21 @@ class ModuleDirectionTest {
           .should()
           .dependOnClassesThat(named("AuditLog"))
           .because("gRPC and HTTP must not disagree about changes and secrets");
+
+  @ArchTest
+  static final ArchRule onlyAFetchReadsRanges =
+      noClasses()
+          .that(not(JavaClass.Predicates.belongToAnyOf(Fetch.class)))
+          .and()
+          .areNotAssignableTo(FileSource.class)
+          .should()
+          .accessTargetWhere(
+              DescribedPredicate.describe(
+                  "is FileSource.read",
+                  call ->
+                      call.getTargetOwner().isAssignableTo(FileSource.class)
+                          && call.getName().equals("read")))
+          .because("one class paces, verifies, forces, resumes and changes the source");
 
   /** A node serves only from one level on, so no queue, frontend or bridge has older branches. */
   @ArchTest

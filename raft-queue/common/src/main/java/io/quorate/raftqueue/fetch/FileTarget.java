@@ -1,0 +1,48 @@
+package io.quorate.raftqueue.fetch;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.util.Set;
+
+/** A new local file. It is on disk when the fetch returns; the caller forces its directory. */
+public final class FileTarget implements FetchTarget, Closeable {
+  private final FileChannel file;
+
+  public FileTarget(Path path, FileAttribute<?>... attributes) throws IOException {
+    this.file =
+        FileChannel.open(
+            path, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), attributes);
+  }
+
+  @Override
+  public void write(ByteBuffer data) throws IOException {
+    while (data.hasRemaining()) {
+      file.write(data);
+    }
+  }
+
+  @Override
+  public void force() throws IOException {
+    file.force(false);
+  }
+
+  @Override
+  public void restart() throws IOException {
+    file.truncate(0);
+  }
+
+  @Override
+  public void finish() throws IOException {
+    file.force(true);
+  }
+
+  @Override
+  public void close() throws IOException {
+    file.close();
+  }
+}
