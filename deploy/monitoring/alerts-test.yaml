@@ -376,3 +376,29 @@ tests:
       - alertname: QuorateNoMetrics
         eval_time: 16m
         exp_alerts: []
+
+  - name: a missed night has an alert, but neither a node that is behind nor a cluster without backups has one
+    interval: 1m
+    input_series:
+      - {series: 'quorate_backup_age_seconds{job="missed", instance="a"}', values: 129000+60x40 0+60x20}
+      - {series: 'quorate_backup_age_seconds{job="missed", instance="new"}', values: -1x60}
+      - {series: 'quorate_backup_age_seconds{job="nightly", instance="a"}', values: 86400+60x60}
+      - {series: 'quorate_backup_age_seconds{job="nightly", instance="behind"}', values: 172800+60x60}
+      - {series: 'quorate_backup_age_seconds{job="never", instance="a"}', values: -1x60}
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="QuorateBackupOld", alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{labels: '{job="missed"}', value: 1}]
+      - expr: count by (job) (ALERTS{alertname="QuorateBackupOld", alertstate="firing"})
+        eval_time: 45m
+        exp_samples: []
+
+  - name: a restore that nobody releases has an alert
+    interval: 1m
+    input_series:
+      - {series: 'quorate_problems{job="forgotten", instance="a", kind="restore_held"}', values: 1x70}
+      - {series: 'quorate_problems{job="released", instance="a", kind="restore_held"}', values: 1x30 0x40}
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="QuorateRestoreHeld", alertstate="firing"})
+        eval_time: 65m
+        exp_samples: [{labels: '{job="forgotten"}', value: 1}]

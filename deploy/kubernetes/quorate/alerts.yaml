@@ -355,6 +355,25 @@ groups:
           summary: "{{ $labels.job }}: a node has been drained for an hour."
           description: The other nodes do its work. "quorate cluster status" names the node, and "quorate node resume" ends that.
 
+      - alert: QuorateBackupOld
+        # A node that is behind knows an older backup. A cluster that has never had one has the value -1.
+        expr: min by (job) (quorate_backup_age_seconds >= 0) > 36 * 3600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: the last backup is {{ $value | humanizeDuration }} old."
+          description: >-
+            The nightly "quorate cluster backup" has failed or has not run. Read "journalctl --unit=quorate-backup" or the log of the CronJob.
+
+      - alert: QuorateRestoreHeld
+        expr: max by (job) (quorate_problems{kind="restore_held"}) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: retention and times to live have been held for an hour after a restore."
+          description: >-
+            Held streams grow without a limit. "quorate backup release --plan" lists what is held, and "quorate backup release" ends that.
+
       - alert: QuorateCertificateEnds
         expr: max by (job) (quorate_problems{kind="certificate_ends"}) > 0
         labels: {severity: warning}

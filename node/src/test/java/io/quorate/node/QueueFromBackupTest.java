@@ -2,7 +2,11 @@ package io.quorate.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.gson.JsonElement;
+import com.google.gson.JsonParser;
+import com.google.gson.stream.JsonReader;
 import com.rabbitmq.client.AMQP.BasicProperties;
+import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -100,6 +104,48 @@ class QueueFromBackupTest extends ThreeNodeFixture {
     quorate.succeed("backup restore " + backup + " events --to copy");
 
     assertThat(readStream("copy")).isEqualTo(records);
+  }
+
+  @Test
+  void aStreamReturnsWithItsOffsetsAndTimesAndOutlastsItsRetention() throws Exception {
+    List<String> records = fillStream("audit");
+    quorate.succeed("stream set-offset audit reader 99");
+    String offsets = quorate.succeed("stream offsets audit");
+    List<String> places = placesOf("audit");
+    quorate.succeed("cluster backup " + backup);
+    quorate.succeed("queue delete audit --forever");
+    quorate.succeed("policy set short ^audit$ max-age=1s max-length-bytes=1000");
+
+    assertThat(quorate.succeed("backup restore " + backup + " audit"))
+        .contains("quorate backup release --vhost=/ audit")
+        .doesNotContain("new offsets");
+
+    assertThat(readStream("audit")).isEqualTo(records);
+    assertThat(placesOf("audit")).isEqualTo(places).first().asString().startsWith("17@");
+    assertThat(quorate.succeed("stream offsets audit")).isEqualTo(offsets).contains("reader");
+    quorate.succeed("backup release audit");
+    NodeFixture.awaitAsserted(() -> assertThat(channel.messageCount("audit")).isZero());
+
+    declare("used", STREAM, List.of("own"));
+    assertThat(quorate.succeed("backup restore " + backup + " audit --to used"))
+        .contains("new offsets");
+    assertThat(quorate.succeed("stream offsets used")).doesNotContain("reader");
+  }
+
+  /** The offsets and the times of the first and the last records. */
+  private List<String> placesOf(String stream) {
+    return Stream.of("front", "end")
+        .map(from -> quorate.succeed("queue peek --output json --from " + from + " " + stream))
+        .flatMap(
+            json ->
+                JsonParser.parseReader(new JsonReader(new StringReader(json)))
+                    .getAsJsonObject()
+                    .getAsJsonArray("messages")
+                    .asList()
+                    .stream())
+        .map(JsonElement::getAsJsonObject)
+        .map(one -> one.get("offset").getAsLong() + "@" + one.get("time_ms").getAsLong())
+        .toList();
   }
 
   @Test

@@ -12,6 +12,7 @@ import io.quorate.admin.v1.FoundResponse;
 import io.quorate.admin.v1.GetStatusRequest;
 import io.quorate.admin.v1.GetStatusResponse;
 import io.quorate.admin.v1.Node;
+import io.quorate.raftqueue.api.admin.LastBackup;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
@@ -41,6 +42,10 @@ record ClusterServiceImpl(Services services) implements Methods.Service {
         .add(
             ClusterServiceGrpc.getUpgradeMethod(),
             (request, call) -> services.maintenance().upgrade(request.getPlan()))
+        .addEmpty(
+            ClusterServiceGrpc.getRecordBackupMethod(),
+            (request, call) ->
+                services.changes().makeAsItIs(LastBackup.set(System.currentTimeMillis())))
         .addHandler(
             ClusterServiceGrpc.getBackupMethod(),
             ServerCalls.asyncServerStreamingCall(

@@ -26,7 +26,7 @@ record MemoryInterceptor(Services services, Semaphore uploads) implements Server
   private static final Set<String> WITH_FILE =
       Set.of("ImportDefinitions", "DiffDefinitions", "ApplyDefinitions");
   private static final Set<String> WITH_MESSAGES =
-      Set.of("PublishMessage", "GetTransformedMessage", "RestoreQueue", "RestoreMessages");
+      Set.of("PublishMessage", "GetTransformedMessage", "RestoreQueue", "RestoreMessages", "RestoreVhost");
 
   private static boolean isAmong(Set<String> methods, ServerCall<?, ?> call) {
     return methods.contains(String.valueOf(call.getMethodDescriptor().getBareMethodName()));

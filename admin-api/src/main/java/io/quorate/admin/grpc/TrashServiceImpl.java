@@ -6,7 +6,9 @@ import io.quorate.admin.Protos;
 import io.quorate.admin.grpc.Replies.Call;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.service.trash.BackupOperations;
+import io.quorate.admin.service.trash.RestoreHolds;
 import io.quorate.admin.service.trash.TrashOperations;
+import io.quorate.admin.service.trash.VhostFromBackup;
 import io.quorate.admin.v1.BackupProgress;
 import io.quorate.admin.v1.BackupUpload;
 import io.quorate.admin.v1.ListTrashRequest;
@@ -39,7 +41,14 @@ record TrashServiceImpl(Services services) implements Methods.Service {
         .addHandler(
             TrashServiceGrpc.getRestoreMessagesMethod(),
             ServerCalls.asyncClientStreamingCall(
-                observer -> new BackupUploads(replies, observer, this::store)));
+                observer -> new BackupUploads(replies, observer, this::store)))
+        .addHandler(
+            TrashServiceGrpc.getRestoreVhostMethod(),
+            ServerCalls.asyncClientStreamingCall(
+                observer -> new BackupUploads(replies, observer, this::restoreVhost)))
+        .add(
+            TrashServiceGrpc.getReleaseRestoreMethod(),
+            (request, call) -> new RestoreHolds(services, call.user()).release(request));
   }
 
   private TrashOperations trash(Call call) {
@@ -63,10 +72,18 @@ record TrashServiceImpl(Services services) implements Methods.Service {
     return new BackupOperations(services, call.user(), request.getSource()).begin(request);
   }
 
+  private CompletableFuture<BackupProgress> restoreVhost(BackupUpload request, Call call) {
+    VhostFromBackup restore = new VhostFromBackup(services, call.user(), request);
+    return request.getIsLast() ? restore.end() : restore.begin();
+  }
+
   private CompletableFuture<BackupProgress> store(BackupUpload request, Call call) {
     try {
-      return new BackupOperations(services, call.user(), request.getSource())
-          .store(request.getTargetId(), SavedPart.parseFrom(request.getData()));
+      BackupOperations backup = new BackupOperations(services, call.user(), request.getSource());
+      SavedPart part = SavedPart.parseFrom(request.getData());
+      return request.getIsLast()
+          ? backup.end(request.getTargetId(), part)
+          : backup.store(request.getTargetId(), part);
     } catch (InvalidProtocolBufferException e) {
       throw Replies.invalid("invalid messages of a backup: " + e.getMessage());
     }

@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.ExtraRoom;
 import io.quorate.raftqueue.api.catalog.InternalQueues;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.RestoreHold;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -60,7 +61,7 @@ record Topology(
           queue.durable(),
           queue.exclusive(),
           queue.autoDelete(),
-          PlainTables.of(ExtraRoom.NONE.into(queue.arguments())),
+          PlainTables.of(RestoreHold.without(ExtraRoom.NONE.into(queue.arguments()))),
           false);
     }
 

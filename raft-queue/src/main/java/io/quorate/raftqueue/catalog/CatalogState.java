@@ -312,6 +312,7 @@ final class CatalogState {
     Refused refused = verdict.refusal();
     if (refused == null && !after.equals(before)) {
       requireVhost(after.vhost()).routes().redefine(queue, after);
+      queues.onRedefined(after);
       changes.addRedefinedQueue(after);
     }
     return refused == null ? CommandResult.DONE : refused;

@@ -438,6 +438,11 @@ public final class LocalCatalog implements Catalog {
   }
 
   @Override
+  public List<QueueDefinition> heldQueues() {
+    return read(s -> s.queues().held());
+  }
+
+  @Override
   public List<QueueDefinition> transitQueues() {
     return read(s -> s.queues().transitQueues());
   }

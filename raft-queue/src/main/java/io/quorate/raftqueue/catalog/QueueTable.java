@@ -4,6 +4,7 @@ import io.quorate.raftqueue.api.catalog.NameRange;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueRole;
+import io.quorate.raftqueue.api.catalog.RestoreHold;
 import io.quorate.raftqueue.api.catalog.TransitQueue;
 import io.quorate.raftqueue.catalog.routing.QueueDestination;
 import java.util.ArrayList;
@@ -17,8 +18,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +55,9 @@ final class QueueTable {
   private final Map<Long, Transit> transits = new LinkedHashMap<>();
   private final Map<Source, Set<QueueDestination>> transitsBySource = new HashMap<>();
 
+  /** The ids of the queues that have a {@link RestoreHold}. */
+  private final Set<Long> held = new TreeSet<>();
+
   @Nullable QueueDestination get(long id) {
     return byId.get(id);
   }
@@ -80,6 +86,21 @@ final class QueueTable {
     byName.put(Name.of(definition), queue);
     counts.merge(
         definition.ref().shard(), definition.has(QueueRole.Rule.IS_COUNTED) ? 1 : 0, Integer::sum);
+    onRedefined(definition);
+  }
+
+  /** The queue may have other arguments. */
+  void onRedefined(QueueDefinition queue) {
+    if (RestoreHold.isOn(queue) && queue.role() != QueueRole.REMNANT) {
+      held.add(queue.ref().id());
+    } else {
+      held.remove(queue.ref().id());
+    }
+  }
+
+  /** In order of id. */
+  List<QueueDefinition> held() {
+    return held.stream().map(id -> Objects.requireNonNull(byId.get(id)).definition()).toList();
   }
 
   /** The queue has another shard than in {@code before}. */
@@ -97,6 +118,7 @@ final class QueueTable {
   void replace(QueueDestination queue, QueueDestination remnant) {
     QueueDefinition before = queue.definition();
     byId.put(before.ref().id(), remnant);
+    held.remove(before.ref().id());
     of(before.ref().shard()).put(before.ref().id(), remnant);
     byName.remove(Name.of(before));
     byName.put(Name.of(remnant.definition()), remnant);
@@ -108,6 +130,7 @@ final class QueueTable {
   void remove(QueueDestination queue) {
     QueueDefinition definition = queue.definition();
     byId.remove(definition.ref().id());
+    held.remove(definition.ref().id());
     Transit transit = transits.remove(definition.ref().id());
     if (transit != null) {
       removeFrom(transitsBySource, transit.source(), transit.queue());

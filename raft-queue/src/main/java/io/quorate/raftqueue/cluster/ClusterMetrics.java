@@ -3,6 +3,7 @@ package io.quorate.raftqueue.cluster;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.quorate.raftqueue.api.admin.LastBackup;
 import io.quorate.raftqueue.api.memory.MemoryPool;
 import io.quorate.raftqueue.api.trash.TrashEntry;
 import io.quorate.raftqueue.api.trash.UnaskedRemoval;
@@ -17,6 +18,7 @@ import io.quorate.raftqueue.link.PeerLink;
 import io.quorate.raftqueue.shard.ReplicaStats;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.ToDoubleFunction;
 
 /** Metrics of a node's part in the cluster. Any thread may read them. */
@@ -47,10 +49,20 @@ final class ClusterMetrics {
     metrics.registerLinks(peers.links());
     metrics.registerTrash(trash);
     metrics.gauge(
+        "quorate.backup.age.seconds",
+        "Time since the last complete backup of the cluster; -1 if there was none",
+        self,
+        ClusterMetrics::backupAgeSeconds);
+    metrics.gauge(
         "quorate.standby.lag.seconds",
         "Time within which confirmed messages may be missing on a standby node",
         peers,
         known -> standbyLagSeconds(self.id(), known));
+  }
+
+  private static double backupAgeSeconds(NodeBasics self) {
+    OptionalLong ageMs = LastBackup.ageMs(self.catalog(), System.currentTimeMillis());
+    return ageMs.isPresent() ? ageMs.getAsLong() / 1e3 : -1;
   }
 
   /** A standby node shows its own lag, and any other node the longest. */

@@ -1,9 +1,11 @@
 package io.quorate.raftqueue.queue;
 
+import com.google.protobuf.ByteString;
 import io.quorate.log.v1.Append;
 import io.quorate.log.v1.Retain;
 import io.quorate.log.v1.StoreOffset;
 import io.quorate.message.v1.Message;
+import io.quorate.message.v1.SavedPlace;
 import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.api.stream.BlockEntries;
 import io.quorate.raftqueue.queue.Ledger.Item;
@@ -14,6 +16,9 @@ import java.util.List;
 
 /** Applies what one Raft entry does to streams. Its records for a stream share a block. */
 final class StreamApplier {
+
+  /** A stream that begins at a saved offset must not overflow. */
+  private static final long MAX_SAVED_OFFSET = Long.MAX_VALUE / 2;
 
   private final ShardState state;
   private final ApplyListener listener;
@@ -42,7 +47,13 @@ final class StreamApplier {
       return Outcome.UNROUTED;
     }
     StreamState stream = queue.stream();
-    if (stream == null || !hasValidCounts(append) || passesMissingId(append, stream)) {
+    if (stream == null || append.getSaved().getOffset() > MAX_SAVED_OFFSET) {
+      return refuse(queue, append);
+    }
+    if (append.hasSaved() && append.getEntryCount() == 0) {
+      return endRestore(stream, append.getSaved());
+    }
+    if (!hasValidCounts(append) || passesMissingId(append, stream)) {
       return refuse(queue, append);
     }
     int repeated = repeatedEntries(append, stream);
@@ -63,17 +74,43 @@ final class StreamApplier {
     }
     int records = (int) (append.getRecordCount() - repeatedRecords);
     state.ledger().add(queue.id(), Exit.DUPLICATE_KEY.item(), repeatedRecords);
-    beforeAppend(stream);
-    stream.append(
-        append.getEntries().substring(skipped.end()),
-        entries,
-        records,
-        append.getFilterHashesList(),
-        timeMs);
+    ByteString data = append.getEntries().substring(skipped.end());
+    if (append.hasSaved()) {
+      SavedPlace saved = append.getSaved();
+      stream.beginAt(saved.getOffset() + repeatedRecords);
+      stream.appendSaved(
+          saved.getHasMessages() ? Block.Kind.MESSAGES : Block.Kind.ENTRIES,
+          data,
+          entries,
+          records,
+          append.getFilterHashesList(),
+          Math.min(saved.getTimeMs(), timeMs));
+    } else {
+      beforeAppend(stream);
+      stream.append(data, entries, records, append.getFilterHashesList(), timeMs);
+    }
     if (append.getIdsCount() > 0) {
       stream.setLastId(append.getReference(), append.getIds(append.getIdsCount() - 1));
     }
-    afterAppend(queue, Item.PUBLISHED, records, append.getEntries().size() - skipped.end());
+    afterAppend(queue, Item.PUBLISHED, records, data.size());
+    return Outcome.ACCEPTED;
+  }
+
+  /** Among other offsets, those that consumers have stored would name the wrong records. */
+  private static Outcome endRestore(StreamState stream, SavedPlace end) {
+    if (stream.nextOffset() < end.getOffset()) {
+      stream.beginAt(end.getOffset());
+    }
+    if (stream.nextOffset() != end.getOffset()) {
+      return Outcome.REFUSED;
+    }
+    for (SavedPlace.StoredOffset stored : end.getStoredOffsetsList()) {
+      if (!stream.offsets().containsKey(stored.getName())
+          && stream.offsets().size() < StreamState.MAX_NAMES
+          && stored.getNameBytes().size() <= StreamState.MAX_NAME_BYTES) {
+        stream.storeOffset(stored.getName(), stored.getOffset());
+      }
+    }
     return Outcome.ACCEPTED;
   }
 

@@ -229,6 +229,31 @@ public final class StreamState {
     nextOffset += recordCount;
   }
 
+  /** An empty stream skips ahead to an offset of a backup, and forgets the time of its past. */
+  public void beginAt(long offset) {
+    if (records() == 0) {
+      nextOffset = Math.max(nextOffset, offset);
+      firstOffset = nextOffset;
+      lastTimeMs = 0;
+      updateDigest();
+    }
+  }
+
+  /** Appends a block of a backup. It has its own time, so it shares no block with other records. */
+  public void appendSaved(
+      Block.Kind kind,
+      ByteString entries,
+      int entryCount,
+      int recordCount,
+      List<Integer> hashes,
+      long timeMs) {
+    endBlock();
+    blockFor(kind, entryCount, recordCount, hashes.size(), timeMs)
+        .add(entries, entryCount, recordCount, hashes);
+    nextOffset += recordCount;
+    endBlock();
+  }
+
   private BlockBuilder blockFor(
       Block.Kind kind, int entries, int records, int hashes, long timeMs) {
     if (block == null || !block.hasRoom(kind, entries, records, hashes)) {

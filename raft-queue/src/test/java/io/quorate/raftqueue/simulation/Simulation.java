@@ -590,6 +590,7 @@ final class Simulation implements AutoCloseable {
         rules.cacheTtl(),
         rules.maxUnacked(),
         rules.tenants(),
+        rules.heldUpTo(),
         rules.isBelowLevel5());
   }
 

@@ -7,6 +7,7 @@ import io.quorate.log.v1.Operation;
 import io.quorate.message.v1.Delivery;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.RestoreHold;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -207,6 +208,28 @@ class StreamLeaderTest {
     limit("x-max-age", "1m");
 
     assertThat(stats().records()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aHoldSuspendsRetentionUntilItIsReleased(boolean isByAge) {
+    Map<String, Object> limits =
+        Map.of(
+            "x-queue-type",
+            "stream",
+            isByAge ? "x-max-age" : "x-max-length-bytes",
+            isByAge ? "10s" : 8_000);
+    shard.useSettings(
+        QueueSettings.of(RestoreHold.into(limits, RestoreHold.ALL), Map.of(), Map.of()));
+    appendEachSecond(100);
+    failOver();
+    passUntil(200_000);
+    assertThat(stats().records()).isEqualTo(100);
+
+    shard.useSettings(QueueSettings.of(limits, Map.of(), Map.of()));
+    searchAt(200_000);
+
+    assertThat(stats().records()).isLessThan(100);
   }
 
   @Test

@@ -14,13 +14,19 @@ import io.quorate.log.v1.Run;
 import io.quorate.log.v1.Session;
 import io.quorate.log.v1.StoreOffset;
 import io.quorate.message.v1.Message;
+import io.quorate.message.v1.SavedPlace;
 import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.queue.storage.NoPages;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
 
 /** The bounds and rare cases of streams, which the model does not reach. */
@@ -111,6 +117,91 @@ class StreamStateTest {
                 append(2).clearEntries().setReference("r").addIds(5).addIds(6)))
         .allMatch(this::isRefused);
     assertThat(stream.nextOffset()).isEqualTo(1);
+  }
+
+  private static SavedPlace.Builder place(long offset, long timeMs) {
+    return SavedPlace.newBuilder().setOffset(offset).setTimeMs(timeMs);
+  }
+
+  private static Append.Builder end(long offset) {
+    SavedPlace.Builder end = place(offset, 0);
+    end.addStoredOffsetsBuilder().setName("saved").setOffset(offset - 1);
+    end.addStoredOffsetsBuilder().setName("live").setOffset(offset - 1);
+    return append(0).setSaved(end);
+  }
+
+  /** The blocks arrive in any batches, and some of them again, as after a failover. */
+  @RepeatedTest(100)
+  void anEmptyStreamGetsEachSavedBlockOnceAtItsOffsetAndTime(RepetitionInfo seed) {
+    Random random = new Random(seed.getCurrentRepetition());
+    long first = random.nextInt(3) * 1_000L;
+    long offset = first;
+    long timeMs = 1;
+    List<String> saved = new ArrayList<>();
+    List<Operation.Builder> batch = new ArrayList<>();
+    for (int left = 1 + random.nextInt(20); left > 0; left--) {
+      int entries = 1 + random.nextInt(4);
+      timeMs += random.nextInt(3);
+      Append.Builder block =
+          append(entries).setSaved(place(offset, timeMs)).setReference("restore");
+      saved.add(offset + "+" + entries + "@" + timeMs);
+      for (int i = 0; i < entries; i++) {
+        block.addIds(++offset);
+      }
+      do {
+        batch.add(op().setAppend(block));
+      } while (random.nextInt(4) == 0);
+      if (left == 1 || random.nextBoolean()) {
+        apply(1_000_000, batch.stream());
+        batch.clear();
+      }
+    }
+
+    assertThat(isRefused(end(offset))).isFalse();
+    assertThat(files.blocks(stream))
+        .map(block -> block.firstOffset() + "+" + block.records() + "@" + block.timeMs())
+        .isEqualTo(saved);
+    assertThat(stream.firstOffset()).isEqualTo(first);
+    assertThat(stream.offsets()).containsEntry("saved", offset - 1);
+  }
+
+  @Test
+  void savedBlocksFollowTheRecordsOfAStreamInOffsetAndTime() {
+    apply(
+        50, Stream.of(op().setAppend(append(2)), op().setAppend(append(1).setSaved(place(7, 10)))));
+
+    assertThat(files.blocks(stream)).map(Block::firstOffset).containsExactly(0L, 2L);
+    assertThat(files.blocks(stream)).map(Block::timeMs).containsExactly(50L, 50L);
+    assertThat(isRefused(end(8))).isTrue();
+    assertThat(stream.offsets()).isEmpty();
+  }
+
+  @Test
+  void aStreamNeverGoesBackToASavedOffset() {
+    apply(
+        50,
+        Stream.of(
+            op().setAppend(append(5)),
+            op().setRetain(Retain.newBuilder().setQueueId(1).setFirstOffset(5))));
+    apply(60, Stream.of(op().setAppend(append(1).setSaved(place(0, 10)))));
+
+    assertThat(files.blocks(stream)).map(Block::firstOffset).containsExactly(5L);
+    assertThat(files.blocks(stream)).map(Block::timeMs).containsExactly(10L);
+    assertThat(isRefused(append(1).setSaved(place(Long.MAX_VALUE, 10)))).isTrue();
+  }
+
+  @Test
+  void aStreamWithoutRecordsReturnsAtItsEndAndKeepsNewerOffsets() {
+    apply(
+        0,
+        Stream.of(
+            op().setStoreOffset(
+                    StoreOffset.newBuilder().setQueueId(1).setName("live").setOffset(3))));
+
+    assertThat(isRefused(end(500))).isFalse();
+
+    assertThat(List.of(stream.firstOffset(), stream.nextOffset())).containsOnly(500L);
+    assertThat(stream.offsets()).isEqualTo(Map.of("live", 3L, "saved", 499L));
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.quorate.admin.v1.ListSettingsResponse;
 import io.quorate.admin.v1.NamedProblem;
 import io.quorate.admin.v1.Node;
 import io.quorate.admin.v1.Setting;
+import io.quorate.raftqueue.api.admin.LastBackup;
 import io.quorate.raftqueue.api.admin.Severity;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
@@ -24,7 +25,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -38,6 +41,7 @@ final class Checklist {
    * @param scraped whether something reads the metrics, for each node that has answered
    * @param anonymousScrapers by node, the address that reads them without a login; empty if none
    * @param greedy see {@link GreedyConsumers}
+   * @param backupAgeMs see {@link LastBackup#ageMs}
    */
   record Facts(
       GetStatusResponse status,
@@ -48,7 +52,7 @@ final class Checklist {
       List<ConsumerView> autoAcking,
       List<ConsumerView> withUnusedTimeout,
       List<ConsumerView> greedy,
-      boolean hasBackup) {}
+      OptionalLong backupAgeMs) {}
 
   private static final List<String> NOT_CHECKED =
       List.of(
@@ -299,12 +303,16 @@ final class Checklist {
         Severity.WARNING,
         "these addresses have lately read the metrics without a login, so they get no figures of single queues, and alerts name no queue",
         "Run 'quorate user add prometheus --tag monitoring', and give the scraper that login. See 'A login for Prometheus' in docs/metrics.md.");
-    if (!facts.hasBackup()) {
+    OptionalLong ageMs = facts.backupAgeMs();
+    if (ageMs.isEmpty() || ageMs.getAsLong() > LastBackup.MAX_AGE.toMillis()) {
       add(
           "no_backup",
           Severity.WARNING,
-          "no backup was made in the last week, according to the audit log",
-          "Schedule 'quorate cluster backup DIR'.");
+          ageMs.isEmpty()
+              ? "the cluster knows of no backup"
+              : "the last backup is %d hours old"
+                  .formatted(TimeUnit.MILLISECONDS.toHours(ageMs.getAsLong())),
+          "Run 'quorate cluster backup' every night, as the timer quorate-backup.timer and the Helm chart's value backup.enabled do.");
     }
   }
 

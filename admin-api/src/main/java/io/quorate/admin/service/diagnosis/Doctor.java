@@ -12,10 +12,10 @@ import io.quorate.admin.service.settings.ClusterConfiguration;
 import io.quorate.admin.v1.GetStatusResponse;
 import io.quorate.admin.v1.ListFindingsResponse;
 import io.quorate.admin.v1.ListSettingsResponse;
+import io.quorate.raftqueue.api.admin.LastBackup;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.message.ConsumerOptions;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -33,9 +33,6 @@ public record Doctor(Services services, UserDefinition user, Gathering gathering
       new NodeReports.Kind<>("scraped", TypeToken.get(Boolean.class));
   private static final NodeReports.Kind<String> ANONYMOUS_SCRAPER =
       new NodeReports.Kind<>("anonymous-scraper", TypeToken.get(String.class));
-
-  private static final Duration BACKUP_AGE = Duration.ofDays(8);
-  private static final int AUDIT_LINES = 200;
 
   /**
    * Lets all nodes ask who has lately read the metrics of this one.
@@ -65,7 +62,6 @@ public record Doctor(Services services, UserDefinition user, Gathering gathering
         services.clients().consumers(user, this::hasUnusedTimeout, gathering);
     CompletableFuture<List<ConsumerView>> greedy =
         new GreedyConsumers(services, user, gathering).find();
-    CompletableFuture<Boolean> hasBackup = hasRecentBackup();
     return CompletableFuture.allOf(
             status,
             settings,
@@ -74,8 +70,7 @@ public record Doctor(Services services, UserDefinition user, Gathering gathering
             unconfirmed,
             autoAcking,
             withUnusedTimeout,
-            greedy,
-            hasBackup)
+            greedy)
         .thenApplyAsync(
             done ->
                 new Checklist(
@@ -89,7 +84,7 @@ public record Doctor(Services services, UserDefinition user, Gathering gathering
                             autoAcking.join(),
                             withUnusedTimeout.join(),
                             greedy.join(),
-                            hasBackup.join()))
+                            LastBackup.ageMs(services.catalog(), System.currentTimeMillis())))
                     .examine(),
             services.executor());
   }
@@ -112,17 +107,5 @@ public record Doctor(Services services, UserDefinition user, Gathering gathering
         services.catalog().queue(consumer.queue().vhost(), consumer.queue().name());
     return ConsumerOptions.timeoutMs(consumer.arguments()) == 0
         || (queue != null && queue.isStream());
-  }
-
-  private CompletableFuture<Boolean> hasRecentBackup() {
-    long sinceMs = System.currentTimeMillis() - BACKUP_AGE.toMillis();
-    return new ClusterAudit(services)
-        .find("Backup", sinceMs, AUDIT_LINES, gathering)
-        .thenApply(
-            found ->
-                found.getLinesList().stream()
-                    .anyMatch(
-                        line ->
-                            line.getAction().equals("Backup") && line.getOutcome().equals("done")));
   }
 }

@@ -18,6 +18,7 @@ import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.message.PeekOptions;
 import io.quorate.raftqueue.api.trash.Trash;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Restores one queue of a backup, whose messages an administrator sends.
@@ -31,12 +32,19 @@ public record BackupOperations(Services services, UserDefinition user, String so
   /** Declares and binds the target. The result tells how far an earlier attempt has got. */
   public CompletableFuture<BackupProgress> begin(BackupUpload request) {
     SavedQueue saved = services.broker().trash().decode(request.getData());
-    TargetPreparation preparation = new TargetPreparation(services, user, saved, request.getTo());
+    TargetPreparation preparation =
+        new TargetPreparation(
+            services, callerIn(saved.definition().vhost()), saved, request.getTo());
+    if (isSpared(request, saved, preparation.existing())) {
+      return completedFuture(BackupProgress.newBuilder().setIsSpared(true).build());
+    }
     return findProgress(preparation, saved, request.getLastPosition())
         .thenCompose(
             position ->
                 preparation
                     .run(position == 0 ? request.getBytes() : 0)
+                    .thenCompose(
+                        prepared -> holdIfNew(prepared, position).thenApply(held -> prepared))
                     .thenApply(
                         prepared -> {
                           new TrashAudit(user)
@@ -51,6 +59,30 @@ public record BackupOperations(Services services, UserDefinition user, String so
                         }));
   }
 
+  private UserDefinition callerIn(String vhost) {
+    return VhostFromBackup.withRights(user, vhost, services.catalog());
+  }
+
+  /** Only within one cluster does an id name the same queue. */
+  private boolean isSpared(
+      BackupUpload request, SavedQueue saved, @Nullable QueueDefinition existing) {
+    return existing != null
+        && !request.getSparedCluster().isEmpty()
+        && existing.ref().id() == saved.definition().ref().id()
+        && request.getSparedCluster().equals(services.catalog().membership().clusterId());
+  }
+
+  /** A repetition must not hold again what an operator has released. */
+  private CompletableFuture<?> holdIfNew(TargetPreparation.Prepared prepared, long position) {
+    return position == 0
+        ? holds().holdFor(prepared.target(), SavedPart.getDefaultInstance())
+        : completedFuture(null);
+  }
+
+  private RestoreHolds holds() {
+    return new RestoreHolds(services, user);
+  }
+
   /** Completes with the position up to which the target has the saved messages already. */
   private CompletableFuture<Long> findProgress(
       TargetPreparation preparation, SavedQueue saved, long lastPosition) {
@@ -61,10 +93,13 @@ public record BackupOperations(Services services, UserDefinition user, String so
     boolean isOriginal =
         existing.ref().id() == saved.definition().ref().id()
             && existing.name().equals(saved.definition().name());
-    return store(existing.ref().id(), SavedPart.getDefaultInstance())
+    return services
+        .broker()
+        .trash()
+        .store(requireTarget(existing.ref().id()), source, SavedPart.getDefaultInstance())
         .thenCompose(
             earlier -> {
-              boolean isFirst = earlier.getPosition() == 0;
+              boolean isFirst = earlier.position() == 0;
               CompletableFuture<Long> oldest =
                   isFirst && isOriginal
                       ? oldestPosition(existing)
@@ -75,7 +110,7 @@ public record BackupOperations(Services services, UserDefinition user, String so
                       throw preparation.refusal(
                           "it still has messages of the backup, which it would get twice");
                     }
-                    return earlier.getPosition();
+                    return earlier.position();
                   });
             });
   }
@@ -113,18 +148,36 @@ public record BackupOperations(Services services, UserDefinition user, String so
             });
   }
 
-  /** See {@link Trash#store}. */
-  public CompletableFuture<BackupProgress> store(long targetId, SavedPart part) {
+  private QueueDefinition requireTarget(long targetId) {
     QueueDefinition target = services.catalog().queue(targetId);
     if (target == null || !target.has(QueueRole.Rule.MAY_BE_FILLED)) {
       throw new RefusedException(
           Reason.NOT_FOUND, "the target was deleted, or only the broker fills it");
     }
-    services.access(Right.asClient(user, target.vhost()), target.vhost()).fillQueue(target.name());
-    return services
-        .broker()
-        .trash()
-        .store(target, source, part)
+    String vhost = target.vhost();
+    services.access(Right.asClient(callerIn(vhost), vhost), vhost).fillQueue(target.name());
+    return target;
+  }
+
+  /** Follows the last messages. The result tells what the operator has to know of the target. */
+  public CompletableFuture<BackupProgress> end(long targetId, SavedPart part) {
+    QueueDefinition target = requireTarget(targetId);
+    CompletableFuture<Boolean> hasOffsets =
+        part.hasEnd()
+            ? services.broker().trash().endStream(target, part.getEnd())
+            : completedFuture(false);
+    return hasOffsets.thenCombine(
+        holds().limitToPresent(targetId),
+        (isAligned, isHeld) ->
+            BackupProgress.newBuilder().setHasSavedOffsets(isAligned).setIsHeld(isHeld).build());
+  }
+
+  /** See {@link Trash#store}. */
+  public CompletableFuture<BackupProgress> store(long targetId, SavedPart part) {
+    QueueDefinition target = requireTarget(targetId);
+    return holds()
+        .holdFor(target, part)
+        .thenCompose(held -> services.broker().trash().store(target, source, part))
         .thenApply(
             step ->
                 BackupProgress.newBuilder()

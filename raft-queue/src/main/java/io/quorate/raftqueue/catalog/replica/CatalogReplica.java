@@ -6,7 +6,6 @@ import io.quorate.log.v1.AppliedRequests;
 import io.quorate.log.v1.CatalogProposal;
 import io.quorate.raftqueue.api.BrokerObserver;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
-import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogResult;
 import io.quorate.raftqueue.api.cluster.Membership;
@@ -422,7 +421,7 @@ public final class CatalogReplica implements ReplicatedState {
    * @param changes made from the catalog in the snapshot
    * @return index of the additional entry
    */
-  public static long amendSnapshot(Path file, Function<Catalog, List<CatalogChange>> changes)
+  public static long amendSnapshot(Path file, Function<LocalCatalog, List<CatalogChange>> changes)
       throws IOException {
     LocalCatalog amended = new LocalCatalog(queue -> {});
     AppliedRequests requests = read(file, amended);

@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.log.v1.BackupGroup;
 import io.quorate.log.v1.BackupManifest;
 import io.quorate.message.v1.SavedPart;
+import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -63,13 +64,24 @@ public final class BackupQueues {
   public interface Reader {
     /** Returns those that follow a position, and none at the end. */
     SavedPart read(long after) throws IOException;
+
+    /** What follows the last messages. */
+    default SavedPart end() {
+      return SavedPart.getDefaultInstance();
+    }
   }
+
+  /** A shard in which the messages of one virtual host have their bodies. */
+  private record Shard(int number, String vhost, ShardState state) {}
 
   private static final long MAX_UNWANTED_BYTES = 8 << 20;
 
   private final Path directory;
   private final BackupManifest manifest;
   private final LocalCatalog catalog = new LocalCatalog(queue -> {});
+
+  /** The restore of a virtual host opens many queues of one shard in a row. */
+  private @Nullable Shard lastOpened;
 
   /** Fails with a text for the user if the backup is incomplete or damaged. */
   public BackupQueues(Path directory) throws IOException {
@@ -80,6 +92,15 @@ public final class BackupQueues {
         CatalogReplica.read(stateFile(group), catalog);
       }
     }
+  }
+
+  public Catalog catalog() {
+    return catalog;
+  }
+
+  /** When the backup began, as in ISO 8601. */
+  public String time() {
+    return manifest.getTime();
   }
 
   /** It differs for each queue of each backup. */
@@ -145,7 +166,7 @@ public final class BackupQueues {
       return after -> SavedPart.getDefaultInstance();
     }
     long id = listed.definition().ref().id();
-    ShardState state = readState(group, Map.of(id, List.of(0L, Long.MAX_VALUE)));
+    ShardState state = openShard(group, listed.definition().vhost());
     QueueState queue = Objects.requireNonNull(find(state, id));
     StreamState stream = queue.stream();
     if (stream != null) {
@@ -165,6 +186,18 @@ public final class BackupQueues {
         throw new IOException(RefusedException.cause(e).getMessage(), e);
       }
     };
+  }
+
+  private ShardState openShard(BackupGroup group, String vhost) throws IOException {
+    if (lastOpened == null
+        || lastOpened.number() != group.getGroup()
+        || !lastOpened.vhost().equals(vhost)) {
+      lastOpened = null; // two shards may not fit into the heap
+      Map<Long, List<Long>> wanted = new HashMap<>();
+      catalog.queues(vhost).forEach(one -> wanted.put(one.ref().id(), List.of(0L, Long.MAX_VALUE)));
+      lastOpened = new Shard(group.getGroup(), vhost, readState(group, wanted));
+    }
+    return lastOpened.state();
   }
 
   /** Nothing can be paged out here, so only the wanted messages keep their bodies. */
@@ -218,6 +251,11 @@ public final class BackupQueues {
         loaded = segment;
       }
       return SavedParts.ofBlocks(blocks, offset, stream.nextOffset());
+    }
+
+    @Override
+    public SavedPart end() {
+      return SavedParts.endOf(stream);
     }
   }
 }

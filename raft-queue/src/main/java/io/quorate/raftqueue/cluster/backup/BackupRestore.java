@@ -4,6 +4,7 @@ import io.quorate.log.v1.BackupFile;
 import io.quorate.log.v1.BackupGroup;
 import io.quorate.log.v1.BackupManifest;
 import io.quorate.log.v1.QueueRecord;
+import io.quorate.raftqueue.api.admin.LastBackup;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogChange.PutMembership;
@@ -30,6 +31,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -61,6 +63,8 @@ public final class BackupRestore {
 
   /** The number of the last dead letter of each queue, also of outboxes. */
   private final Map<Long, Long> lastLetters = new HashMap<>();
+
+  private final HeldAtRestore held = new HeldAtRestore();
 
   private BackupRestore(ClusterConfig config, Path backup) {
     this.config = config;
@@ -120,6 +124,7 @@ public final class BackupRestore {
         copy(group.getFiles(0), state(group));
         if (group.getGroup() != RaftGroup.CATALOG) {
           readLastLetters(state(group));
+          held.read(state(group));
         }
       }
       for (BackupGroup group : manifest.getGroupsList()) {
@@ -176,6 +181,7 @@ public final class BackupRestore {
       Set<Integer> groups = new HashSet<>();
       manifest.getGroupsList().forEach(saved -> groups.add(saved.getGroup()));
       Set<Integer> expected = new HashSet<>();
+      CatalogReplica.amendSnapshot(state, saved -> withoutRefused(held.changesOf(saved), saved));
       index =
           CatalogReplica.amendSnapshot(
               state,
@@ -183,6 +189,7 @@ public final class BackupRestore {
                 saved.membership().present().forEach(node -> expected.add(node.id()));
                 List<CatalogChange> changes = new ArrayList<>(forgetPacketIds(saved));
                 changes.add(takeOver(saved.membership(), groups));
+                changes.add(LastBackup.set(Instant.parse(manifest.getTime()).toEpochMilli()));
                 return changes;
               });
       expected.retainAll(config.founders().nodes().keySet());
@@ -213,7 +220,11 @@ public final class BackupRestore {
         changes.add(new CatalogChange.PutQueueArguments(queue.ref().id(), arguments));
       }
     }
-    // A queue whose arguments only an earlier release accepts must not fail the restore.
+    return withoutRefused(changes, saved);
+  }
+
+  /** A queue whose arguments only an earlier release accepts must not fail the restore. */
+  private static List<CatalogChange> withoutRefused(List<CatalogChange> changes, Catalog saved) {
     List<Catalog.Effect> effects = saved.check(changes);
     return IntStream.range(0, changes.size())
         .filter(i -> effects.get(i).refusal() == null)

@@ -78,6 +78,9 @@ public final class ClusterStreams implements Streams {
             .setRecordCount(entries.records())
             .setIsByNewLimit(entries.isByNewLimit())
             .addAllFilterHashes(entries.filterHashes());
+    if (entries.saved() != null) {
+      append.setSaved(entries.saved());
+    }
     if (!entries.reference().isEmpty()) {
       append.setReference(entries.reference());
       entries.afterId().ifPresent(append::setAfterId);

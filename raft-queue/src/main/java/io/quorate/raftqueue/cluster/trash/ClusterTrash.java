@@ -12,6 +12,7 @@ import io.quorate.log.v1.TrashRestore;
 import io.quorate.log.v1.TrashSummary;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.SavedPart;
+import io.quorate.message.v1.SavedPlace;
 import io.quorate.raftqueue.api.admin.Problem;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyChoice;
@@ -65,6 +66,7 @@ public final class ClusterTrash implements Trash, AutoCloseable {
   private final DeletedDefinitions definitions;
   private final DefinitionSweeper definitionSweeper;
   private final UnaskedRemovals unasked;
+  private final HoldNotice holds;
 
   public ClusterTrash(NodeParts node, Map<Integer, ShardClient> clients, TrashRoom room) {
     this.node = node;
@@ -78,6 +80,7 @@ public final class ClusterTrash implements Trash, AutoCloseable {
         new DeletedDefinitions(node.catalog(), node.clock()::millis, node.retentionMs());
     this.definitionSweeper = new DefinitionSweeper(node, definitions);
     this.unasked = new UnaskedRemovals(node, client);
+    this.holds = new HoldNotice(node.catalog());
     if (node.retentionMs() > 0) {
       labels.enable(node.clock()::millis);
     }
@@ -92,10 +95,11 @@ public final class ClusterTrash implements Trash, AutoCloseable {
     sweeper.tick();
     definitionSweeper.tick();
     unasked.tick();
+    holds.tick();
   }
 
   public Problem.Source problems() {
-    return unasked;
+    return () -> Stream.concat(unasked.problems().stream(), holds.problems().stream()).toList();
   }
 
   /** What the trash gives up for a new replica counts as free space. */
@@ -373,13 +377,22 @@ public final class ClusterTrash implements Trash, AutoCloseable {
   }
 
   @Override
+  public boolean canRestoreAsSaved() {
+    return node.catalog().membership().level() >= Release.LEVEL_5;
+  }
+
+  @Override
   public CompletableFuture<Step> store(QueueDefinition target, String source, SavedPart part) {
-    return node.target(
-            client,
-            target,
-            producerOf(UUID.nameUUIDFromBytes(source.getBytes(StandardCharsets.UTF_8))),
-            Origin.BROKER)
-        .store(part);
+    String producer = producerOf(UUID.nameUUIDFromBytes(source.getBytes(StandardCharsets.UTF_8)));
+    RestoreTarget restore = node.target(client, target, producer, Origin.BROKER);
+    return canRestoreAsSaved() ? restore.storeFromBackup(part) : restore.store(part);
+  }
+
+  @Override
+  public CompletableFuture<Boolean> endStream(QueueDefinition target, SavedPlace end) {
+    return canRestoreAsSaved()
+        ? node.target(client, target, "", Origin.BROKER).endStream(end)
+        : CompletableFuture.completedFuture(false);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.cluster.trash;
 
 import io.quorate.log.v1.DeletedDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.RestoreHold;
 import io.quorate.raftqueue.api.trash.DefinitionEntry;
 import io.quorate.raftqueue.api.trash.TrashEntry;
 import io.quorate.raftqueue.catalog.DefinitionTrash;
@@ -67,7 +68,7 @@ public record DeletedDefinitions(LocalCatalog catalog, LongSupplier clockMs, lon
   }
 
   private boolean isExpired(DeletedDefinition entry) {
-    return ageMs(entry) >= retentionMs;
+    return ageMs(entry) >= retentionMs && entry.getTimeMs() > RestoreHold.ofTrash(catalog);
   }
 
   private @Nullable DefinitionEntry unlessExpired(@Nullable DeletedDefinition entry) {

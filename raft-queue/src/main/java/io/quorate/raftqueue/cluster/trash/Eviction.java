@@ -94,6 +94,7 @@ final class Eviction {
    * pushes out only its own. An entry that does not fit pushes out none.
    *
    * @param retentionMs an entry whose restore is under way stays twice as long
+   * @param heldUpToMs the entries that were made up to this time do not expire
    * @param disk does not bound such an entry. A restore takes space before that of its entry
    *     returns, and must not push out its own rest
    */
@@ -101,12 +102,13 @@ final class Eviction {
       List<Part> entries,
       long nowMs,
       long retentionMs,
+      long heldUpToMs,
       TrashRoom.Limit disk,
       TrashRoom.Limit heap) {
     Map<Exit, List<Part>> leaving = new LinkedHashMap<>();
     BiConsumer<Exit, Part> leave =
         (exit, entry) -> leaving.computeIfAbsent(exit, same -> new ArrayList<>()).add(entry);
-    List<Ranked> ranked = rank(entries, nowMs, retentionMs, leave);
+    List<Ranked> ranked = rank(entries, nowMs, retentionMs, heldUpToMs, leave);
     long places = placesFor(ranked.size(), MAX_ENTRIES);
     long recurringPlaces =
         placesFor(ranked.stream().filter(Ranked::isRecurring).count(), MAX_RECURRING);
@@ -135,7 +137,11 @@ final class Eviction {
   }
 
   private static List<Ranked> rank(
-      List<Part> entries, long nowMs, long retentionMs, BiConsumer<Exit, Part> leave) {
+      List<Part> entries,
+      long nowMs,
+      long retentionMs,
+      long heldUpToMs,
+      BiConsumer<Exit, Part> leave) {
     Set<Long> arrived =
         entries.stream()
             .filter(
@@ -147,7 +153,8 @@ final class Eviction {
     for (Part entry : entries) {
       TrashRecord record = entry.summary().getRecord();
       boolean isRestoring = Part.isRestoring(entry.summary());
-      if ((nowMs - entry.lastMs()) / (isRestoring ? 2 : 1) >= retentionMs) {
+      if ((nowMs - entry.lastMs()) / (isRestoring ? 2 : 1) >= retentionMs
+          && entry.label().getTimeMs() > heldUpToMs) {
         leave.accept(Exit.NEEDLESS, entry);
       } else if (isRestoring) {
         ranked.add(new Ranked(entry, -1, false));

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.quorate.message.v1.MessageKeys;
 import io.quorate.message.v1.SavedMessage;
 import io.quorate.message.v1.SavedPart;
+import io.quorate.message.v1.SavedPlace;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
@@ -20,6 +21,7 @@ import io.quorate.raftqueue.api.message.PublishOptions.Number.Origin;
 import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.api.stream.BlockEntries;
 import io.quorate.raftqueue.api.trash.Trash.Step;
+import io.quorate.raftqueue.queue.saved.SavedParts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -40,8 +42,18 @@ record RestoreTarget(
     Origin origin,
     long nowMs) {
 
-  /** See {@link Trash#store}. */
+  /** Adds saved messages. Records of a stream get the next offsets and the present time. */
   CompletableFuture<Step> store(SavedPart part) {
+    return store(part, false);
+  }
+
+  /** See {@link Trash#store}. The command line of release 0.4.0 sends no times of messages. */
+  CompletableFuture<Step> storeFromBackup(SavedPart part) {
+    boolean hasTimes = part.getMessagesList().stream().allMatch(one -> one.getTimeMs() != 0);
+    return store(part, queue.isStream() && hasTimes);
+  }
+
+  private CompletableFuture<Step> store(SavedPart part, boolean keepsPlaces) {
     if (!broker.isWritable(List.of(queue.ref()))) {
       return RefusedException.future(
           Reason.UNAVAILABLE, "publishers are blocked: " + broker.blockedReason());
@@ -53,14 +65,17 @@ record RestoreTarget(
         .thenCompose(
             last -> {
               if (part.getBlocksCount() > 0) {
-                return append(part, last);
+                return append(blocksOf(part), part.getFirstOffset(), last, keepsPlaces);
               }
               List<SavedMessage> rest =
                   part.getMessagesList().stream()
                       .filter(one -> one.getPosition() > last)
                       .map(one -> part.getIsOfTransit() ? withoutTransit(one) : one)
                       .toList();
-              return rest.isEmpty() ? completedFuture(new Step(last, 0)) : commit(rest);
+              if (rest.isEmpty()) {
+                return completedFuture(new Step(last, 0));
+              }
+              return keepsPlaces ? append(SavedParts.toBlocks(rest), 0, last, true) : commit(rest);
             });
   }
 
@@ -117,27 +132,42 @@ record RestoreTarget(
         "queue '%s' is full, or its virtual host is at its quota".formatted(queue.name()));
   }
 
-  // ---- records of the stream protocol
+  // ---- blocks of a stream
+
+  /** See {@link Trash#endStream}. */
+  CompletableFuture<Boolean> endStream(SavedPlace end) {
+    return send(
+        new AppendedEntries(
+            ByteString.EMPTY, 0, 0, List.of(), "", new long[0], OptionalLong.empty(), false, end));
+  }
+
+  /** Completes with whether the stream has accepted the entries. */
+  private CompletableFuture<Boolean> send(AppendedEntries entries) {
+    CompletableFuture<Boolean> isAccepted = new CompletableFuture<>();
+    broker
+        .streams()
+        .append(queue.ref(), entries, outcome -> isAccepted.complete(outcome == Outcome.ACCEPTED));
+    return isAccepted;
+  }
 
   /** The blocks are sent together, and each is refused unless the stream has the one before. */
-  private CompletableFuture<Step> append(SavedPart part, long last) {
+  private CompletableFuture<Step> append(
+      List<Block> blocks, long firstOffset, long last, boolean keepsPlaces) {
     List<CompletableFuture<Void>> confirms = new ArrayList<>();
     OptionalLong previous = OptionalLong.empty();
     long records = 0;
-    for (Block block : blocksOf(part)) {
+    for (Block block : blocks) {
       if (block.nextOffset() > last) {
-        AppendedEntries entries = entriesOf(block, part.getFirstOffset(), previous);
-        CompletableFuture<Outcome> outcome = new CompletableFuture<>();
-        broker.streams().append(queue.ref(), entries, outcome::complete);
         confirms.add(
-            outcome.thenAccept(
-                known -> {
-                  if (known != Outcome.ACCEPTED) {
-                    throw noRoom();
-                  }
-                }));
+            send(entriesOf(block, firstOffset, previous, keepsPlaces))
+                .thenAccept(
+                    isAccepted -> {
+                      if (!isAccepted) {
+                        throw noRoom();
+                      }
+                    }));
         previous = OptionalLong.of(block.nextOffset());
-        records += block.nextOffset() - Math.max(block.firstOffset(), part.getFirstOffset());
+        records += block.nextOffset() - Math.max(block.firstOffset(), firstOffset);
       }
     }
     Step step = new Step(previous.orElse(last), records);
@@ -154,7 +184,8 @@ record RestoreTarget(
   }
 
   /** It leaves out the trimmed entries, as far as a block keeps one entry for each filter value. */
-  private AppendedEntries entriesOf(Block block, long firstOffset, OptionalLong previous) {
+  private AppendedEntries entriesOf(
+      Block block, long firstOffset, OptionalLong previous, boolean keepsPlace) {
     List<Integer> hashes = block.header().filterHashes();
     BlockEntries entry = new BlockEntries(block.data(), block.firstOffset());
     int count = block.entries();
@@ -165,11 +196,25 @@ record RestoreTarget(
     }
     ByteString data = block.data().substring(entry.start());
     int records = (int) (block.nextOffset() - entry.offset());
+    SavedPlace place =
+        SavedPlace.newBuilder()
+            .setOffset(entry.offset())
+            .setTimeMs(block.timeMs())
+            .setHasMessages(block.hasMessages())
+            .build();
     long[] ids = new long[count];
     for (int i = 0; i < count; i++, entry.next()) {
       ids[i] = entry.offset() + entry.records();
     }
     return new AppendedEntries(
-        data, count, records, hashes, producer, ids, previous, origin == Origin.NEW_LIMIT);
+        data,
+        count,
+        records,
+        hashes,
+        producer,
+        ids,
+        previous,
+        origin == Origin.NEW_LIMIT,
+        keepsPlace ? place : null);
   }
 }

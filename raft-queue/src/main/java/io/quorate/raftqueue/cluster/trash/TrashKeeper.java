@@ -4,6 +4,7 @@ import io.quorate.link.v1.TrashQuery;
 import io.quorate.log.v1.TrashChange;
 import io.quorate.log.v1.TrashSummary;
 import io.quorate.raftqueue.api.catalog.QueueRef;
+import io.quorate.raftqueue.api.catalog.RestoreHold;
 import io.quorate.raftqueue.system.PlainText;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -120,7 +121,12 @@ final class TrashKeeper {
   private Map<Eviction.Exit, List<Part>> choose(
       Map<Integer, List<TrashSummary>> lists, Situation now) {
     return Eviction.choose(
-        Part.of(lists), node.clock().millis(), node.retentionMs(), now.disk(), now.heap());
+        Part.of(lists),
+        node.clock().millis(),
+        node.retentionMs(),
+        RestoreHold.ofTrash(node.catalog()),
+        now.disk(),
+        now.heap());
   }
 
   private CompletableFuture<Void> remove(Map<Eviction.Exit, List<Part>> leaving) {

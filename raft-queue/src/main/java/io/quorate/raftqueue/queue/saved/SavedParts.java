@@ -3,6 +3,7 @@ package io.quorate.raftqueue.queue.saved;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.SavedMessage;
 import io.quorate.message.v1.SavedPart;
+import io.quorate.message.v1.SavedPlace;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
@@ -12,6 +13,7 @@ import io.quorate.raftqueue.api.stream.BlockEntries;
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import io.quorate.raftqueue.stream.StreamState;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -152,6 +154,33 @@ public final class SavedParts {
         .build();
   }
 
+  /** The part that follows the last records of a stream. */
+  public static SavedPart endOf(StreamState stream) {
+    SavedPlace.Builder end = SavedPlace.newBuilder().setOffset(stream.nextOffset());
+    stream
+        .offsets()
+        .forEach((name, offset) -> end.addStoredOffsetsBuilder().setName(name).setOffset(offset));
+    return SavedPart.newBuilder().setEnd(end).build();
+  }
+
+  /** Puts messages of a stream, which follow each other, into blocks with their times again. */
+  public static List<Block> toBlocks(List<SavedMessage> messages) {
+    List<Block> blocks = new ArrayList<>();
+    int next = 0;
+    while (next < messages.size()) {
+      SavedMessage first = messages.get(next);
+      BlockBuilder block =
+          new BlockBuilder(Block.Kind.MESSAGES, first.getPosition() - 1, first.getTimeMs());
+      do {
+        block.add(messages.get(next++).getMessage());
+      } while (next < messages.size()
+          && messages.get(next).getTimeMs() == first.getTimeMs()
+          && block.hasRoom(Block.Kind.MESSAGES, 1, 1, 1));
+      blocks.add(block.build());
+    }
+    return blocks;
+  }
+
   private static void addMessages(Block block, long before, SavedPart.Builder part) {
     BlockEntries records = new BlockEntries(block.data(), block.firstOffset());
     while (part.getMessagesCount() < MAX_MESSAGES && records.next() && records.offset() < before) {
@@ -159,6 +188,7 @@ public final class SavedParts {
         part.addMessages(
             SavedMessage.newBuilder()
                 .setPosition(records.offset() + 1)
+                .setTimeMs(block.timeMs())
                 .setMessage(records.message()));
       }
     }

@@ -7,6 +7,7 @@ import io.quorate.log.v1.Disposal.Cause;
 import io.quorate.log.v1.TrashLabel;
 import io.quorate.log.v1.TrashRecord;
 import io.quorate.log.v1.TrashSummary;
+import io.quorate.raftqueue.api.catalog.RestoreHold;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -25,6 +26,7 @@ class EvictionTest {
 
   private final List<Part> entries = new ArrayList<>();
   private long now;
+  private long heldUpToMs = RestoreHold.NONE;
   private long createdMs = -3_600_000;
 
   private Part add(Cause cause, long bytes) {
@@ -56,6 +58,7 @@ class EvictionTest {
                 entries,
                 expiredUpToMs + RETENTION_MS,
                 RETENTION_MS,
+                heldUpToMs,
                 new TrashRoom.Limit(disk, "disk"),
                 new TrashRoom.Limit(heap, "heap"))
             .values()
@@ -77,6 +80,19 @@ class EvictionTest {
     assertThat(evict(0, 39, 40)).containsExactly(first);
     assertThat(evict(0, 40, 29)).containsExactly(second);
     assertThat(evict(3, 40, 40)).containsExactly(third);
+  }
+
+  @Test
+  void aHoldKeepsOnlyTheRestoredEntriesAndOnlyFromTheirTime() {
+    Part oldest = add(Cause.PURGED, 10);
+    Part restored = add(Cause.PURGED, 10);
+    heldUpToMs = now;
+    Part later = add(Cause.PURGED, 10);
+
+    assertThat(evict(now, PLENTY, PLENTY)).containsExactly(later);
+    assertThat(evict(now, 10, PLENTY)).containsExactly(oldest);
+    heldUpToMs = RestoreHold.NONE;
+    assertThat(evict(now, PLENTY, PLENTY)).containsExactly(restored);
   }
 
   private Part changeLast(Consumer<TrashRecord.Builder> change) {

@@ -46,17 +46,18 @@ final class RestoreWait {
     return System.nanoTime() - progressNanos > STALL_NANOS;
   }
 
-  void pause() {
+  static void pause() {
     LockSupport.parkNanos(POLL_NANOS);
   }
 
   /** Repeats an idempotent call through a failover. */
-  <T> T persist(Supplier<T> call) {
+  static <T> T persist(Supplier<T> call) {
+    long startNanos = System.nanoTime();
     while (true) {
       try {
         return call.get();
       } catch (AdminException e) {
-        if (hasStalled()) {
+        if (System.nanoTime() - startNanos > STALL_NANOS) {
           throw e;
         }
         pause();

@@ -93,7 +93,7 @@ record TrashRestores(RootCommand root, AdminClient client) {
     while (true) {
       TrashEntry entry;
       try {
-        entry = wait.persist(() -> TrashCommand.get(client, begun.getId()));
+        entry = RestoreWait.persist(() -> TrashCommand.get(client, begun.getId()));
       } catch (AdminException e) {
         throw e.withHint(
             "the restore may go on: see 'quorate trash show --id %s'".formatted(begun.getId()));
@@ -102,7 +102,7 @@ record TrashRestores(RootCommand root, AdminClient client) {
       if (!isRestoring(entry) || wait.hasStalled()) {
         return entry;
       }
-      wait.pause();
+      RestoreWait.pause();
     }
   }
 

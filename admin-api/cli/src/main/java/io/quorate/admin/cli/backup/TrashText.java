@@ -210,6 +210,18 @@ public final class TrashText {
     printBindings(definitions, out);
   }
 
+  static String describeVhost(String subject, RestoredDefinitions definitions) {
+    return "restored %s with %s, %s, %d %s, %s and the permissions of %s"
+        .formatted(
+            subject,
+            count(definitions.getExchanges(), "exchange"),
+            count(definitions.getQueues(), "queue"),
+            definitions.getPolicies(),
+            definitions.getPolicies() == 1 ? "policy" : "policies",
+            count(definitions.getParameters(), "parameter"),
+            count(definitions.getUsers(), "user"));
+  }
+
   /** The account of an entry that has only definitions. */
   static void printDefinitions(
       TrashEntry before, String to, RestoredDefinitions definitions, PrintWriter out) {
@@ -218,16 +230,7 @@ public final class TrashText {
     if (before.getState().equals("restored")) {
       text = "%s %s had returned before".formatted(before.getKind(), before.getTarget());
     } else if (isVhost(before)) {
-      text =
-          "restored %s with %s, %s, %d %s, %s and the permissions of %s"
-              .formatted(
-                  subject,
-                  count(definitions.getExchanges(), "exchange"),
-                  count(definitions.getQueues(), "queue"),
-                  definitions.getPolicies(),
-                  definitions.getPolicies() == 1 ? "policy" : "policies",
-                  count(definitions.getParameters(), "parameter"),
-                  count(definitions.getUsers(), "user"));
+      text = describeVhost(subject, definitions);
     } else if (isQueue(before) ? definitions.getQueueDeclared() : definitions.getExchanges() > 0) {
       text = "restored " + subject;
     } else {

@@ -7,6 +7,7 @@ import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import io.quorate.admin.EnumNames;
 import io.quorate.admin.cli.backup.BackupDirectory;
+import io.quorate.admin.cli.backup.BackupRecord;
 import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.client.AdminException;
 import io.quorate.admin.cli.command.CommandGroup;
@@ -275,6 +276,7 @@ public final class ClusterCommand extends CommandGroup {
         }
         target.write(part);
       }
+      BackupRecord.send(root, client);
       JsonObject summary = new JsonObject();
       summary.addProperty("directory", directory.toAbsolutePath().toString());
       summary.addProperty("files", target.files());

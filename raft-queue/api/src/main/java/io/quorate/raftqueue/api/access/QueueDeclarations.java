@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.catalog.ExtraRoom;
 import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.RestoreHold;
 import io.quorate.raftqueue.api.catalog.TransitQueue;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.stats.QueueStats;
@@ -85,7 +86,7 @@ public final class QueueDeclarations {
         queue.autoDelete(),
         owner,
         queue.durable() && owner == null ? shard(vhost, queue, isBalanced) : broker.localShard(),
-        ExtraRoom.NONE.into(withoutUndefinedType(queue.arguments())),
+        RestoreHold.without(ExtraRoom.NONE.into(withoutUndefinedType(queue.arguments()))),
         queue.previousArguments());
   }
 

@@ -36,6 +36,7 @@ public record Problem(
     STREAM_CONSUMER_STUCK(Severity.WARNING),
     QUEUE_LATE(Severity.WARNING),
     MESSAGES_IN_TRASH(Severity.WARNING),
+    RESTORE_HELD(Severity.WARNING),
     DISK_FILLING(Severity.WARNING),
     LOW_DISK(Severity.CRITICAL),
     LOW_MEMORY(Severity.CRITICAL),

@@ -25,6 +25,11 @@ public interface Catalog extends QueuePlaces {
   /** All queues of all virtual hosts, in order of id. */
   List<QueueDefinition> queues();
 
+  /** The queues that have a {@link RestoreHold}, in order of id. */
+  default List<QueueDefinition> heldQueues() {
+    return queues().stream().filter(RestoreHold::isOn).toList();
+  }
+
   /** The queues of a virtual host, in order of id. */
   default List<QueueDefinition> queues(String vhost) {
     return queues().stream().filter(queue -> queue.vhost().equals(vhost)).toList();

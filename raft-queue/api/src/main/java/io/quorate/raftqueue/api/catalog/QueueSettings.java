@@ -40,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  * @param cacheSize keys in the window of deduplication; 0 if it is not set, as {@code cacheTtl}
  * @param maxUnacked the most unacknowledged messages, over all consumers
  * @param tenants null unless the queue's tenants take turns
+ * @param heldUpTo see {@link RestoreHold#of}
  * @param isBelowLevel5 whether a node of release 0.4.0 may have a replica: see {@link #atLevel}
  */
 public record QueueSettings(
@@ -70,6 +71,7 @@ public record QueueSettings(
     long cacheTtl,
     long maxUnacked,
     @Nullable TenantSettings tenants,
+    long heldUpTo,
     boolean isBelowLevel5) {
 
   public static final long UNLIMITED = Long.MAX_VALUE;
@@ -158,6 +160,7 @@ public record QueueSettings(
         KeyHeaders.number(value.apply(QueueArgument.CACHE_TTL), QueueArgument.MAX_MILLIS),
         limit.applyAsLong(QueueArgument.MAX_UNACKED),
         groups || lastValue ? null : TenantSettings.of(value),
+        RestoreHold.of(arguments),
         false);
   }
 
@@ -197,6 +200,7 @@ public record QueueSettings(
         cacheTtl,
         maxUnacked,
         tenants,
+        heldUpTo,
         isBelowLevel5);
   }
 
@@ -237,6 +241,7 @@ public record QueueSettings(
         cacheTtl,
         UNLIMITED,
         null,
+        heldUpTo,
         true);
   }
 
@@ -256,6 +261,11 @@ public record QueueSettings(
   /** A leader of release 0.4.0 would let a message overtake the retry of its group. */
   public boolean canPauseForRetry() {
     return !messageGroups || !isBelowLevel5;
+  }
+
+  /** Whether a {@link RestoreHold} suspends {@code expires}, and the retention of a stream. */
+  public boolean isHeld() {
+    return heldUpTo != RestoreHold.NONE;
   }
 
   /** Whether a message can be beyond this delivery limit, and within that of other settings. */

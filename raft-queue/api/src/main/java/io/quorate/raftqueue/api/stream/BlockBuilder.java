@@ -44,7 +44,7 @@ public final class BlockBuilder {
   }
 
   /**
-   * For {@link Block.Kind#ENTRIES}.
+   * For {@link Block.Kind#ENTRIES}, or for the data of another block of the same kind.
    *
    * @param bytes whole entries, as {@link BlockEntries} describes them
    * @param hashes of their filter values; none if no entry has a filter value

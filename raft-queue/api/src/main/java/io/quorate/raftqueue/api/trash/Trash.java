@@ -3,6 +3,7 @@ package io.quorate.raftqueue.api.trash;
 import com.google.protobuf.ByteString;
 import io.quorate.message.v1.Message;
 import io.quorate.message.v1.SavedPart;
+import io.quorate.message.v1.SavedPlace;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyChoice;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
@@ -132,12 +133,22 @@ public interface Trash {
 
   // ---- queues from a backup
 
+  /** Whether all nodes know a {@code RestoreHold} and a {@link SavedPlace}: from level 5 on. */
+  boolean canRestoreAsSaved();
+
   /** Reads a queue in the form that the reader of a backup gives it. */
   SavedQueue decode(ByteString label);
 
   /**
    * Adds as many messages as the target has room for, except those that it has got from this source
-   * before. Fails with PRECONDITION_FAILED if it has room for none.
+   * before. Fails with PRECONDITION_FAILED if it has room for none. From level 5 on, records of a
+   * stream keep their offsets and times as far as the target allows it: see {@link SavedPlace}.
    */
   CompletableFuture<Step> store(QueueDefinition target, String source, SavedPart part);
+
+  /**
+   * Follows the last records of a stream. Completes with whether the target ends where the saved
+   * stream did, and so has taken the offsets of its consumers.
+   */
+  CompletableFuture<Boolean> endStream(QueueDefinition target, SavedPlace end);
 }

@@ -409,6 +409,7 @@ public final class QueueRules {
     }
     expiry.endFormerTtl(turn);
     QueueSettings known = turn.settings();
+    expiry.followHold(messages, known);
     length.learnLimit(turn);
     length.shrinkSpared(known);
     boolean keepsAll =

@@ -5,6 +5,7 @@ import io.quorate.log.v1.Enqueue;
 import io.quorate.log.v1.Placement;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.RestoreHold;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.messages.Attempts;
 import io.quorate.raftqueue.queue.leader.messages.DueMessages;
@@ -42,6 +43,9 @@ public final class Expiry {
   /** The position of this leader's last {@link EndTtl}, which holds before it is applied. */
   private long proposedBelow;
 
+  /** Up to this position, a hold may have taken due messages out of the searches. */
+  private long skippedUpTo = RestoreHold.NONE;
+
   public Expiry(QueueContext queue) {
     this.queue = queue;
   }
@@ -76,6 +80,9 @@ public final class Expiry {
 
   /** Returns {@code Long.MAX_VALUE} if the message does not expire. */
   private long endOf(QueueMessages messages, long position, QueueSettings settings) {
+    if (position <= settings.heldUpTo()) {
+      return Long.MAX_VALUE;
+    }
     long fixedMs = messages.value(Column.EXPIRES_AT, position);
     long fromMs =
         settings.messageTtl() == QueueSettings.UNLIMITED || position < endedBelow()
@@ -93,6 +100,14 @@ public final class Expiry {
     for (int i = chunks.size() - 1; i >= 0 && lastAging < 0; i--) {
       messages.forEachValue(
           chunks.get(i), Column.TTL_FROM, (position, fromMs) -> lastAging = position);
+    }
+  }
+
+  /** The messages that a hold no longer covers expire like all others. */
+  public void followHold(QueueMessages messages, QueueSettings settings) {
+    if (settings.heldUpTo() < skippedUpTo) {
+      skippedUpTo = settings.heldUpTo();
+      watchAll(messages);
     }
   }
 
@@ -212,7 +227,8 @@ public final class Expiry {
 
   private boolean canExpire(QueueMessages messages, long position, QueueSettings settings) {
     MessageView view = queue.messages();
-    return (view.isReady(position) || (view.awaitsRetry(messages, position) && reachesRetries()))
+    return position > settings.heldUpTo()
+        && (view.isReady(position) || (view.awaitsRetry(messages, position) && reachesRetries()))
         && !isOwed(messages, position, messages.deliveryCount(position), settings);
   }
 
@@ -223,6 +239,7 @@ public final class Expiry {
 
   private List<Long> takeDue(QueueMessages messages, QueueSettings settings, int max) {
     long now = queue.clusterTimeMs();
+    skippedUpTo = Math.max(skippedUpTo, settings.heldUpTo());
     LongPredicate canExpire = position -> canExpire(messages, position, settings);
     List<Long> ended = expiring.take(messages, now, canExpire, max);
     long firstAging = endedBelow();

@@ -34,10 +34,10 @@ public final class QueueLease {
     schedule();
   }
 
-  /** The time before a policy has set {@code expires} does not count. */
+  /** The time before a policy has set {@code expires}, or before a hold ends, does not count. */
   public void follow(QueueSettings settings) {
     boolean hadRule = hasRule;
-    hasRule = settings.expires() != QueueSettings.UNLIMITED;
+    hasRule = settings.expires() != QueueSettings.UNLIMITED && !settings.isHeld();
     if (hasRule && !hadRule) {
       lastUsedNanos = queue.nanoTime();
     }
@@ -47,10 +47,10 @@ public final class QueueLease {
   public void schedule() {
     QueueSettings settings = queue.settings();
     follow(settings);
-    long expires = settings.expires();
-    if (expires == QueueSettings.UNLIMITED) {
+    if (!hasRule) {
       return;
     }
+    long expires = settings.expires();
     long unusedMs = TimeUnit.NANOSECONDS.toMillis(queue.nanoTime() - lastUsedNanos);
     long delay = Math.max(1, Math.min(Timer.MAX_DELAY_MS, expires - unusedMs));
     long check = queue.nanoTime() + TimeUnit.MILLISECONDS.toNanos(delay);
@@ -78,7 +78,7 @@ public final class QueueLease {
   /** If the lease has not ended, it is checked again later. */
   public boolean hasEnded(QueueSettings settings) {
     follow(settings);
-    if (settings.expires() == QueueSettings.UNLIMITED) {
+    if (!hasRule) {
       return false;
     }
     if (queue.consumers().anyActive() || !areConsumersKnown.getAsBoolean()) {

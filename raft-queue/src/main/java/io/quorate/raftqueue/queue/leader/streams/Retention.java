@@ -64,6 +64,9 @@ public final class Retention {
     long now = context.clusterTimeMs();
     Turn turn = leader.beginTurn();
     QueueSettings limits = turn.settings();
+    if (limits.isHeld()) {
+      return;
+    }
     StreamCut cut = StreamCut.keepingAll(stream);
     if (firstKept(stream, limits, now) > stream.firstOffset()
         || search.restAfter(surplus(stream, limits, now)) != null) {

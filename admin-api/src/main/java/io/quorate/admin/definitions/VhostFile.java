@@ -1,0 +1,153 @@
+package io.quorate.admin.definitions;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
+import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.QueueRole;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * The definitions of one virtual host in a backup, as files for the import. Unlike the export of a
+ * virtual host, they have its settings and the permissions in it.
+ */
+public final class VhostFile {
+
+  private static final String VHOSTS = "vhosts";
+  private static final String PARAMETERS = "parameters";
+  private static final String QUEUES = "queues";
+  private static final String BINDINGS = "bindings";
+  private static final List<String> TOPOLOGY = List.of("exchanges", QUEUES, BINDINGS);
+  private static final List<String> PERMISSIONS = List.of("permissions", "topic_permissions");
+  private static final List<String> LISTS =
+      List.of(
+          VHOSTS,
+          "permissions",
+          "topic_permissions",
+          PARAMETERS,
+          "policies",
+          "exchanges",
+          QUEUES,
+          BINDINGS);
+
+  private final JsonObject file;
+
+  private VhostFile(JsonObject file) {
+    this.file = file;
+  }
+
+  /** Takes a virtual host out of the catalog of a backup. */
+  public static VhostFile of(Catalog saved, String vhost) throws IOException {
+    Set<String> components =
+        saved.parameters().stream().map(ParameterDefinition::component).collect(Collectors.toSet());
+    StringWriter all = new StringWriter();
+    new DefinitionsWriter(saved, components, null, true, all).write();
+    return parse(all.toString(), vhost)
+        .keep(QUEUES, queue -> isDeclared(saved, vhost, text(queue, "name")))
+        .keep(
+            BINDINGS,
+            binding ->
+                !text(binding, "destination_type").equals("queue")
+                    || isDeclared(saved, vhost, text(binding, "destination")));
+  }
+
+  /** Bridges declare their own queues, and the messages in them return to their sources. */
+  private static boolean isDeclared(Catalog saved, String vhost, String name) {
+    QueueDefinition queue = saved.queue(vhost, name);
+    return queue != null
+        && queue.ref().replicated()
+        && queue.role() != QueueRole.TRANSIT
+        && queue.role() != QueueRole.END_MARKER;
+  }
+
+  /**
+   * Reads an export, and leaves out all that belongs to no virtual host or to another.
+   *
+   * @throws RuntimeException if the text is no export
+   */
+  public static VhostFile parse(String text, String vhost) {
+    JsonObject whole = JsonParser.parseString(text).getAsJsonObject();
+    VhostFile own = new VhostFile(whole).only(LISTS);
+    for (String list : LISTS) {
+      own.keep(list, item -> text(item, list.equals(VHOSTS) ? "name" : "vhost").equals(vhost));
+    }
+    return own;
+  }
+
+  /** The virtual host itself. Its limits could refuse what it once had. */
+  public VhostFile withoutContents() {
+    VhostFile bare = only(List.of(VHOSTS));
+    bare.items(VHOSTS).forEach(vhost -> vhost.remove("limits"));
+    return bare;
+  }
+
+  /** The exchanges, queues and bindings. */
+  public VhostFile topology() {
+    return only(TOPOLOGY);
+  }
+
+  /** The policies and the operator policies. */
+  public VhostFile policies() {
+    return only(List.of("policies", PARAMETERS))
+        .keep(PARAMETERS, one -> text(one, "component").equals(DefinitionsReader.OPERATOR_POLICY));
+  }
+
+  /** The limits, and all that lets clients and bridges in, as far as its users exist. */
+  public VhostFile access(Set<String> components, Predicate<String> exists) {
+    VhostFile access = only(List.of(VHOSTS, PERMISSIONS.get(0), PERMISSIONS.get(1), PARAMETERS));
+    PERMISSIONS.forEach(list -> access.keep(list, one -> exists.test(text(one, "user"))));
+    return access.keep(
+        PARAMETERS,
+        one ->
+            components.contains(text(one, "component"))
+                && (!one.has(ParametersReader.USER)
+                    || exists.test(text(one, ParametersReader.USER))));
+  }
+
+  /** How many definitions one of the lists has. */
+  public int count(String list) {
+    return items(list).size();
+  }
+
+  public String toJson() {
+    return file.toString();
+  }
+
+  /** Returns a copy. Its items are copies too, but share their values. */
+  private VhostFile only(List<String> lists) {
+    JsonObject part = new JsonObject();
+    for (String list : lists) {
+      JsonArray copies = new JsonArray();
+      for (JsonObject item : items(list)) {
+        JsonObject copy = new JsonObject();
+        copy.asMap().putAll(item.asMap());
+        copies.add(copy);
+      }
+      part.add(list, copies);
+    }
+    return new VhostFile(part);
+  }
+
+  private VhostFile keep(String list, Predicate<JsonObject> isKept) {
+    file.getAsJsonArray(list).asList().removeIf(item -> !isKept.test(item.getAsJsonObject()));
+    return this;
+  }
+
+  private List<JsonObject> items(String list) {
+    return file.has(list)
+        ? file.getAsJsonArray(list).asList().stream().map(JsonElement::getAsJsonObject).toList()
+        : List.of();
+  }
+
+  private static String text(JsonObject item, String key) {
+    return item.has(key) ? item.get(key).getAsString() : "";
+  }
+}

@@ -1,0 +1,173 @@
+package io.quorate.admin.service.trash;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.quorate.admin.definitions.Definitions;
+import io.quorate.admin.definitions.VhostFile;
+import io.quorate.admin.service.CallMemory;
+import io.quorate.admin.service.Services;
+import io.quorate.admin.v1.BackupProgress;
+import io.quorate.admin.v1.BackupUpload;
+import io.quorate.admin.v1.RestoredDefinitions;
+import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.ParameterDefinition;
+import io.quorate.raftqueue.api.catalog.UserDefinition;
+import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.failure.RefusedException.Reason;
+import io.quorate.raftqueue.api.rights.Permissions;
+import java.io.StringReader;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * Imports the definitions of a virtual host from a backup, in one step before its messages and one
+ * after them. Permissions, bridges and limits come last, so that no client's message gets between
+ * the restored ones, and no limit refuses them. Each step can be repeated. For one call.
+ *
+ * <p>A virtual host that has queues already may belong to others, so it gets only the topology, as
+ * from the trash. A parameter in the virtual host marks it as one that this restore is filling.
+ */
+public final class VhostFromBackup {
+
+  private static final String COMPONENT = "backup";
+  private static final String MARK = "restore";
+
+  private final Services services;
+  private final UserDefinition user;
+  private final String vhost;
+  private final String backupTime;
+  private final VhostFile file;
+  private final BackupProgress.Builder progress = BackupProgress.newBuilder();
+  private final RestoredDefinitions.Builder account = RestoredDefinitions.newBuilder();
+
+  public VhostFromBackup(Services services, UserDefinition user, BackupUpload request) {
+    this.services = services;
+    this.user = user;
+    this.vhost = request.getVhost();
+    this.backupTime = request.getSource();
+    String text =
+        CallMemory.requireFewDefinitions(
+            request.getData().toStringUtf8(), services.broker().memory());
+    try {
+      this.file = VhostFile.parse(text, vhost);
+    } catch (RuntimeException e) {
+      throw new RefusedException(
+          Reason.COMMAND_INVALID, "invalid definitions of a backup: expected an export as JSON");
+    }
+    if (file.count("vhosts") != 1) {
+      throw new RefusedException(
+          Reason.COMMAND_INVALID,
+          "invalid definitions of a backup: expected the vhost '%s'".formatted(vhost));
+    }
+  }
+
+  /** An administrator needs no permissions in a virtual host that has not got its own back yet. */
+  static UserDefinition withRights(UserDefinition administrator, String vhost, Catalog catalog) {
+    return catalog.parameter(vhost, COMPONENT, MARK) == null
+        ? administrator
+        : administrator.withPermissions(vhost, Permissions.ALL);
+  }
+
+  public CompletableFuture<BackupProgress> begin() {
+    CompletableFuture<?> prepared;
+    if (isMarked() || services.catalog().queues(vhost).isEmpty()) {
+      VhostFile policies = file.policies();
+      account.setPolicies(policies.count("policies") + policies.count("parameters"));
+      prepared =
+          take(file.withoutContents())
+              .thenCompose(done -> change(new CatalogChange.PutParameter(mark())))
+              .thenCompose(done -> take(policies));
+    } else {
+      account.addReasons(
+          "vhost '%s' has queues already, so it keeps its own settings, policies, permissions and parameters"
+              .formatted(vhost));
+      prepared = completedFuture(null);
+    }
+    account
+        .setExchanges(file.count("exchanges"))
+        .setQueues(file.count("queues"))
+        .setBindings(file.count("bindings"));
+    return prepared.thenCompose(done -> take(file.topology())).thenApply(done -> result());
+  }
+
+  public CompletableFuture<BackupProgress> end() {
+    if (!isMarked()) {
+      return completedFuture(result());
+    }
+    Set<String> missing = new TreeSet<>();
+    VhostFile access =
+        file.access(
+            Definitions.componentsOf(services.bridgeService()),
+            name -> {
+              boolean exists = services.catalog().user(name) != null;
+              if (!exists) {
+                missing.add(name);
+              }
+              return exists;
+            });
+    missing.stream()
+        .limit(RestoreSteps.MAX_REASONS)
+        .map(
+            "user '%s' does not exist, so its permissions and its bridges have not returned"
+                ::formatted)
+        .forEach(account::addReasons);
+    account.setUsers(access.count("permissions")).setParameters(access.count("parameters"));
+    return take(access)
+        .thenCompose(
+            done ->
+                change(
+                    new CatalogChange.DeleteParameter(
+                        vhost, COMPONENT, MARK, ParameterDefinition.ANY)))
+        .thenApply(done -> result());
+  }
+
+  private ParameterDefinition mark() {
+    return new ParameterDefinition(
+        vhost, COMPONENT, MARK, Map.of(COMPONENT, backupTime), "", false, ParameterDefinition.ANY);
+  }
+
+  /** Another backup would add most messages a second time. */
+  private boolean isMarked() {
+    ParameterDefinition stored = services.catalog().parameter(vhost, COMPONENT, MARK);
+    if (stored != null
+        && stored.value() instanceof Map<?, ?> fields
+        && !backupTime.equals(fields.get(COMPONENT))) {
+      throw new RefusedException(
+          Reason.PRECONDITION_FAILED,
+          "vhost '%s' has an unfinished restore from the backup of %s; repeat that restore, or delete the vhost"
+              .formatted(vhost, fields.get(COMPONENT)));
+    }
+    return stored != null;
+  }
+
+  private CompletableFuture<?> change(CatalogChange change) {
+    return services.changes().by(user).makeAsItIs(change);
+  }
+
+  private CompletableFuture<?> take(VhostFile part) {
+    return services
+        .definitions()
+        .by(user)
+        .importFrom(new StringReader(part.toJson()), new Definitions.Options(null, false, true))
+        .thenAccept(
+            report -> {
+              if (!report.isApplied()) {
+                throw new RefusedException(
+                    Reason.PRECONDITION_FAILED,
+                    "cannot restore vhost '%s': %s"
+                        .formatted(vhost, String.join("; ", report.refused())));
+              }
+              Stream.concat(report.refused().stream(), report.omitted().stream())
+                  .limit(RestoreSteps.MAX_REASONS)
+                  .forEach(progress::addRefused);
+            });
+  }
+
+  private BackupProgress result() {
+    return progress.setDefinitions(account).build();
+  }
+}
