@@ -64,6 +64,7 @@
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.6</logback.version>
     <jackson.version>2.23.0</jackson.version>
+    <aws-sdk.version>2.59.7</aws-sdk.version>
     <jspecify.version>1.0.1</jspecify.version>
 
     <junit.version>5.14.1</junit.version>

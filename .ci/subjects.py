@@ -75,6 +75,7 @@ TABLE = {
     "docs/metrics.md": "metrics",
     "docs/openapi.json": "admin",
     "docs/operations.md": "procedures",
+    "docs/backups.md": "procedures",
     "docs/*": "manual",
     "*.md": "",
     ".ci/docker": "images",

@@ -29,6 +29,7 @@ install_tools() {
   local module
   command -v helm >/dev/null || from_conda helm kubernetes-helm # Debian has none
   command -v rabbitmq-server >/dev/null || from_conda rabbitmq rabbitmq-server=4.2.4 # Debian's package starts a service
+  command -v weed >/dev/null || from_conda seaweedfs seaweedfs=4.18 # an S3 server, which the class S3Server starts on loopback
   need curl
   need jq
   need node nodejs

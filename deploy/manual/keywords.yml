@@ -11,6 +11,11 @@ admin:
   definitions: export import load definitions json startup schema topology rename vhost
 amqp-1-0:
   "": amqp 1.0 qpid jms
+backups:
+  "": back up messages snapshot incremental verify
+  keep-and-choose-backups: retention rotate prune point in time
+  back-up-to-a-bucket: s3 object storage minio aws
+  rehearse-the-loss-of-all-nodes: disaster recovery drill
 bridges:
   watch-and-control-bridges: shovel federation link status restart
 changing-queues:
@@ -111,7 +116,6 @@ operations:
   replace-a-dead-node: remove replace dead failed node server
   after-the-loss-of-a-majority: quorum lost majority force recover
   keep-a-standby-in-another-region: disaster recovery dr replicate another datacenter region site
-  backup: back up messages snapshot
   shut-the-whole-cluster-down: shutdown stop all nodes scale zero
 policies:
   "": set create policy pattern

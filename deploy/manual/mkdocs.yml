@@ -78,6 +78,7 @@ nav:
       - docs/security.md
       - docs/logins.md
       - Nodes, upgrades, backups and recovery: docs/operations.md
+      - docs/backups.md
       - docs/failover.md
       - docs/monitoring.md
       - docs/console.md

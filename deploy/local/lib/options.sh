@@ -25,7 +25,7 @@ Options
   --data DIR       directory of the cluster; default .quorate/cluster-OFFSET in the checkout
   --nodes N        number of nodes, 1 to 9; default 3
   --bind HOST      the address to listen on; default 127.0.0.1
-  --restore DIR    with up: start a new cluster of one node from this backup; "add" adds more
+  --restore DIR    with up: start a new cluster of one node from its newest backup; "add" adds more
   --dist FILE      run this quorate-VERSION.tar.gz instead of building one
   --timeout N      maximum seconds until the nodes are ready; default 120
   --follow, -f     with logs
@@ -160,8 +160,12 @@ locate_cluster() {
 locate_backup() {
   [ "$command" = up ] || usage_error "--restore belongs to up"
   [ ! -e "$data/cluster.conf" ] || fail "there is a cluster in $data; wipe it first, or choose another --port-offset or --data"
-  [ -r "$restore/manifest" ] || fail "$restore is no complete backup: expected the file manifest in it"
-  nodes=$(sed -n 's/^nodes: //p' "$restore/manifest" | sort -n | tail -n 1)
+  local file manifest=$restore/manifest # that of a single backup of an earlier release
+  for file in "$restore"/manifests/*.txt; do
+    [ ! -e "$file" ] || manifest=$file # the names sort by time
+  done
+  [ -r "$manifest" ] || fail "$restore is no complete backup: expected a manifest in it"
+  nodes=$(sed -n 's/^nodes: //p' "$manifest" | sort -n | tail -n 1)
   founders=1
   [ "$nodes" -lt 2 ] || removed=" $(seq -s ' ' 2 "$nodes") " # BSD's seq would count down
 }

@@ -4,22 +4,32 @@ import com.google.protobuf.ByteString;
 import io.quorate.admin.cli.backup.BackupFormat;
 import io.quorate.admin.cli.backup.BackupFormat.SavedQueue;
 import io.quorate.admin.definitions.VhostFile;
+import io.quorate.admin.v1.BackupResponse;
 import io.quorate.admin.v1.BackupUpload;
+import io.quorate.raftqueue.api.admin.Backup;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.cluster.ReleaseException;
 import io.quorate.raftqueue.cluster.backup.BackupQueues;
+import io.quorate.raftqueue.cluster.backup.repository.BackupRun;
+import io.quorate.raftqueue.cluster.backup.repository.Progress;
+import io.quorate.raftqueue.cluster.backup.repository.Repository;
+import io.quorate.raftqueue.cluster.backup.repository.SavedBackup;
+import io.quorate.raftqueue.cluster.backup.repository.Verification;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/** Lets the command line read the queues of a backup. */
+/** Lets the command line write and read backups. */
 public final class StoredBackups implements BackupFormat {
 
-  private record Opened(BackupUpload queue, BackupQueues.Reader reader) implements Contents {
+  private record OpenedQueue(BackupUpload queue, BackupQueues.Reader reader) implements Contents {
     @Override
     public ByteString messagesAfter(long position) throws IOException {
       return reader.read(position).toByteString();
@@ -31,27 +41,123 @@ public final class StoredBackups implements BackupFormat {
     }
   }
 
-  @Override
-  public List<SavedQueue> list(Path directory) throws IOException {
-    try {
-      BackupQueues backup = new BackupQueues(directory);
-      return backup.list().stream().map(queue -> describe(backup, queue)).toList();
-    } catch (ReleaseException e) {
-      throw new IOException(e.getMessage(), e);
+  private record OpenedBackup(Repository repository, SavedBackup backup) implements Opened {
+    @Override
+    public Instant time() {
+      return backup.time();
+    }
+
+    @Override
+    public List<Instant> timesAtPlace() throws IOException {
+      return repository.list().stream().map(Repository.Listed::time).toList();
+    }
+
+    @Override
+    public List<SavedQueue> queues() throws IOException {
+      try {
+        BackupQueues queues = new BackupQueues(backup);
+        return queues.list().stream().map(queue -> describe(queues, queue)).toList();
+      } catch (ReleaseException e) {
+        throw new IOException(e.getMessage(), e);
+      }
+    }
+
+    @Override
+    public Optional<SavedVhost> findVhost(String name) throws IOException {
+      try {
+        return describeVhost(new BackupQueues(backup), name);
+      } catch (ReleaseException e) {
+        throw new IOException(e.getMessage(), e);
+      }
+    }
+
+    @Override
+    public void close() {
+      repository.close();
+    }
+  }
+
+  private record BegunRun(Repository repository, BackupRun run) implements Run {
+    @Override
+    public ByteString beginAttempt() {
+      return run.beginAttempt();
+    }
+
+    @Override
+    public void write(BackupResponse part) throws IOException {
+      run.write(partOf(part));
+    }
+
+    @Override
+    public Saved commit(BackupResponse last) throws IOException {
+      SavedBackup saved = run.commit(partOf(last));
+      return new Saved(saved.time(), saved.fileCount(), saved.bytes());
+    }
+
+    private static Backup.Part partOf(BackupResponse part) {
+      return new Backup.Part(
+          part.getFile(),
+          part.getData(),
+          part.getLast(),
+          part.getKeptBytes(),
+          part.getVersion(),
+          part.getNode(),
+          part.getTotalBytes());
+    }
+
+    @Override
+    public int prune(@Nullable Duration keep) throws IOException {
+      return run.prune(keep);
+    }
+
+    @Override
+    public void close() {
+      run.close();
+      repository.close();
     }
   }
 
   @Override
-  public Optional<SavedVhost> findVhost(Path directory, String name) throws IOException {
+  public Opened open(String place, @Nullable Instant at) throws IOException {
+    Repository repository = Repository.at(place);
     try {
-      return findVhost(new BackupQueues(directory), name);
-    } catch (ReleaseException e) {
-      throw new IOException(e.getMessage(), e);
+      return new OpenedBackup(repository, repository.open(at));
+    } catch (IOException e) {
+      repository.close();
+      throw e;
     }
+  }
+
+  @Override
+  public Run begin(String place, Consumer<String> notes) throws IOException {
+    Repository repository = Repository.at(place);
+    try {
+      return new BegunRun(repository, repository.beginRun(notes));
+    } catch (IOException e) {
+      repository.close();
+      throw e;
+    }
+  }
+
+  @Override
+  public List<Verdict> verify(String place, @Nullable Instant at, Consumer<String> notes)
+      throws IOException {
+    try (Repository repository = Repository.at(place)) {
+      Repository.Listed chosen = repository.find(at);
+      return new Verification(repository, Progress.of("verified", 0, notes))
+          .run(at == null ? repository.list() : List.of(chosen)).stream()
+              .map(verdict -> new Verdict(verdict.time(), verdict.problems()))
+              .toList();
+    }
+  }
+
+  @Override
+  public String explain(IOException failure) {
+    return Repository.explain(failure);
   }
 
   /** A transit queue has the older messages of its source, and each shard is read once in turn. */
-  private static Optional<SavedVhost> findVhost(BackupQueues backup, String name)
+  private static Optional<SavedVhost> describeVhost(BackupQueues backup, String name)
       throws IOException {
     Catalog catalog = backup.catalog();
     if (catalog.vhost(name) == null) {
@@ -91,7 +197,7 @@ public final class StoredBackups implements BackupFormat {
         queue.messages(),
         queue.bytes(),
         () ->
-            new Opened(
+            new OpenedQueue(
                 BackupUpload.newBuilder()
                     .setData(backup.labelOf(queue))
                     .setSource(backup.sourceOf(queue))

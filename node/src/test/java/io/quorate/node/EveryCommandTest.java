@@ -146,7 +146,7 @@ class EveryCommandTest {
         .flatMap(
             command ->
                 command.args().stream()
-                    .filter(one -> one.paramLabel().matches("FILE|DIR"))
+                    .filter(one -> one.paramLabel().matches("FILE|DIR|BACKUPS"))
                     .filter(one -> !one.inherited() || name(command).equals("queue list"))
                     .map(
                         path ->
@@ -416,7 +416,9 @@ class EveryCommandTest {
       case "--key" -> operatorKey();
       case "--id" -> "0-1";
       case "--cause" -> "purged";
-      case "DIR" -> {
+      case "--keep" -> "7d";
+      case "--at" -> "2100-01-01T00:00Z";
+      case "DIR", "BACKUPS" -> {
         String backup = Files.createTempDirectory(directory, "backup").toString();
         if (group.equals("backup")) {
           assertThat(run(List.of("cluster", "backup", backup)).code()).isZero();

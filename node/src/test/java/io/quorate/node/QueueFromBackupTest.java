@@ -6,6 +6,8 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import com.google.gson.stream.JsonReader;
 import com.rabbitmq.client.AMQP.BasicProperties;
+import io.quorate.log.v1.BackupPiece;
+import io.quorate.raftqueue.cluster.backup.repository.Repository;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -153,8 +155,19 @@ class QueueFromBackupTest extends ThreeNodeFixture {
     assertThat(quorate.fail("backup list " + backup)).contains("it is incomplete");
     declare("paged", null, numbers(1_000));
     quorate.succeed("cluster backup " + backup);
+    List<String> pages;
+    try (Repository repository = Repository.at(backup.toString())) {
+      pages =
+          repository.open(null).manifest().getGroupsList().stream()
+              .flatMap(group -> group.getFilesList().stream())
+              .filter(file -> file.getName().endsWith(".page"))
+              .flatMap(file -> file.getPiecesList().stream())
+              .map(BackupPiece::getName)
+              .toList();
+    }
     try (Stream<Path> files = Files.walk(backup)) {
-      for (Path page : files.filter(file -> file.toString().endsWith(".page")).toList()) {
+      for (Path page :
+          files.filter(file -> pages.contains(backup.relativize(file).toString())).toList()) {
         Files.write(page, new byte[(int) Files.size(page)]);
       }
     }

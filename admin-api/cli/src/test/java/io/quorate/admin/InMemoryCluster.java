@@ -55,7 +55,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -318,8 +317,8 @@ public final class InMemoryCluster {
     }
 
     @Override
-    public Backup backup() {
-      return new SmallBackup();
+    public Backup backup(ByteString holdings) {
+      throw new UnsupportedOperationException("only a real node has the files of a backup");
     }
 
     @Override
@@ -354,32 +353,6 @@ public final class InMemoryCluster {
   private static final Release OF_LEVEL_1 = new Release(Release.THIS.version(), 1, 1);
 
   private final Map<Integer, Release> releases = new HashMap<>();
-
-  /** Whether backups fail before their end. */
-  public volatile boolean backupsFail;
-
-  private final class SmallBackup implements Backup {
-    private final Iterator<Part> parts =
-        List.of(
-                new Part("", ByteString.EMPTY, false),
-                new Part("shard-0/state", ByteString.copyFromUtf8("a"), false),
-                new Part("shard-0/state", ByteString.copyFromUtf8("b"), false),
-                new Part("shard-0/pages/1.page", ByteString.EMPTY, false),
-                new Part("manifest", ByteString.copyFromUtf8("complete"), true))
-            .iterator();
-
-    @Override
-    public CompletableFuture<Part> next() {
-      Part part = parts.next();
-      return part.isLast() && backupsFail
-          ? CompletableFuture.failedFuture(
-              new RefusedException(Reason.UNAVAILABLE, "node 3 has failed; try again"))
-          : CompletableFuture.completedFuture(part);
-    }
-
-    @Override
-    public void close() {}
-  }
 
   private volatile Membership membership = threeNodes();
 

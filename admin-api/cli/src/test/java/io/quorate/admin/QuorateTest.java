@@ -29,9 +29,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -40,7 +38,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 @Tag("commands")
@@ -86,33 +83,6 @@ class QuorateTest {
                3  127.0.0.1:6673  up     catalog, 0, 1, 2  catalog, 2
             """
                 .replace("VERSION", Release.THIS.version()));
-  }
-
-  @Test
-  void aBackupIsCompleteOrLeavesNothing(@TempDir Path directory) throws IOException {
-    Path target = directory.resolve("new");
-    cluster.state.backupsFail = true;
-    Result failed = cluster.quorate("cluster", "backup", target.toString());
-    assertThat(failed.err())
-        .isEqualTo("quorate: the backup failed: node 3 has failed; try again\n");
-    assertThat(failed.code()).isEqualTo(1);
-    assertThat(target).isEmptyDirectory();
-
-    cluster.state.backupsFail = false;
-    Result saved = cluster.quorate("cluster", "backup", target.toString());
-    assertThat(saved.err()).isEmpty();
-    assertThat(saved.out()).startsWith("Saved the cluster in " + target + ": 3 files, 0.0 MiB, ");
-    assertThat(target.resolve("shard-0/state")).hasContent("ab");
-    assertThat(target.resolve("shard-0/pages/1.page")).isEmptyFile();
-    assertThat(target.resolve("manifest")).hasContent("complete");
-    for (String file : List.of("shard-0/state", "manifest")) {
-      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(target.resolve(file))))
-          .isEqualTo("rw-------");
-    }
-
-    Result second = cluster.quorate("cluster", "backup", target.toString());
-    assertThat(second.err()).contains("has files: expected a new or an empty directory");
-    assertThat(target.resolve("manifest")).exists();
   }
 
   @Test

@@ -50,7 +50,10 @@ record ClusterServiceImpl(Services services) implements Methods.Service {
             ClusterServiceGrpc.getBackupMethod(),
             ServerCalls.asyncServerStreamingCall(
                 (request, observer) ->
-                    new BackupStream(observer, services.status().backup(), services.executor())
+                    new BackupStream(
+                            observer,
+                            services.status().backup(request.getHoldings()),
+                            services.executor())
                         .start()));
   }
 

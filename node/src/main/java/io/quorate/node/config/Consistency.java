@@ -61,6 +61,10 @@ final class Consistency {
           "cluster.join and cluster.restore contradict each other: a node joins a cluster, or"
               + " founds one from a backup");
     }
+    if (configuration.get(ClusterSettings.RESTORE_AT).isPresent()
+        && configuration.get(ClusterSettings.RESTORE).isEmpty()) {
+      problems.add("cluster.restore-at chooses a backup: expected their place in cluster.restore");
+    }
     var min = configuration.get(ClusterSettings.ELECTION_TIMEOUT_MIN);
     var max = configuration.get(ClusterSettings.ELECTION_TIMEOUT_MAX);
     if (max.compareTo(min) <= 0) {

@@ -60,12 +60,35 @@ class ConfigurationTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"data.dir", "log.file", "audit.file", "cluster.restore", "definitions.file"})
+  @CsvSource({"data.dir", "log.file", "audit.file", "definitions.file"})
   void aUrlIsNoPath(String setting) throws Exception {
     assertThat(problems(null, Map.of(), Map.of(setting, "s3://bucket/monday")))
         .singleElement()
         .asString()
         .contains(setting, "a URL (s3://); expected a path on this machine");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "s3://ann:hunter2@host/monday",
+    "s3://127.0.0.1:9/monday",
+    "s3://",
+    "s3://bucket/../other",
+    "gs://bucket"
+  })
+  void theUrlOfBackupsNamesABucket(String url) throws Exception {
+    assertThat(problems(null, Map.of(), Map.of("cluster.restore", url)))
+        .singleElement()
+        .asString()
+        .contains("that names no bucket");
+  }
+
+  @Test
+  void aMomentToRestoreNeedsItsBackups() throws Exception {
+    assertThat(problems(null, Map.of(), Map.of("cluster.restore-at", "2027-01-05T09:30Z")))
+        .singleElement()
+        .asString()
+        .contains("expected their place in cluster.restore");
   }
 
   @Test

@@ -71,7 +71,7 @@ record ClusterView(
   }
 
   @Override
-  public Backup backup() {
+  public Backup backup(ByteString holdings) {
     return new ClusterBackup(
         self.config(),
         self.catalog(),
@@ -79,7 +79,8 @@ record ClusterView(
         peers.leaders(),
         peers.links(),
         shards.snapshots(),
-        peers.rpc());
+        peers.rpc(),
+        holdings);
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.quorate.log.v1.BackupFile;
 import io.quorate.log.v1.BackupGroup;
@@ -21,7 +22,7 @@ import io.quorate.raftqueue.api.message.DeleteCondition;
 import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.cluster.backup.BackupRestore;
-import io.quorate.raftqueue.cluster.backup.ClusterBackup;
+import io.quorate.raftqueue.cluster.backup.repository.ManifestFile;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import java.io.IOException;
@@ -116,7 +117,7 @@ class BackupTest {
                   }
                 }
               });
-      write(cluster.member(1).status().backup(), backup);
+      write(cluster.member(1).status().backup(ByteString.EMPTY), backup);
       String originalId = cluster.member(1).catalog().membership().clusterId();
       stop.set(true);
       load.get(20, TimeUnit.SECONDS);
@@ -184,7 +185,7 @@ class BackupTest {
 
       for (int i = 0; i < backups.size(); i++) {
         broker.changeCatalog(new CatalogChange.MoveQueue(restless.id(), 1 - i, "")).join();
-        write(cluster.member(1).status().backup(), backups.get(i));
+        write(cluster.member(1).status().backup(ByteString.EMPTY), backups.get(i));
         TestCluster.await(() -> broker.catalog().moves().isEmpty());
       }
       cluster.stop(1);
@@ -220,7 +221,7 @@ class BackupTest {
       awaitConfirms();
       ConsumerOptions options = new ConsumerOptions(false, false, 0, 10);
       broker.consume(queue, options, new ClusterMemberTest.Collector()).join();
-      write(cluster.member(1).status().backup(), backup);
+      write(cluster.member(1).status().backup(ByteString.EMPTY), backup);
       cluster.stop(1);
 
       Broker restored = cluster.broker(cluster.restore(backup));
@@ -243,9 +244,9 @@ class BackupTest {
       QueueRef target = ClusterMemberTest.declare(broker, "target", 0);
       publish(broker, PublishOptions.NONE, "excess", source);
       awaitConfirms();
-      write(cluster.member(1).status().backup(), early);
+      write(cluster.member(1).status().backup(ByteString.EMPTY), early);
       passOn(broker, "source", "target");
-      write(cluster.member(1).status().backup(), late);
+      write(cluster.member(1).status().backup(ByteString.EMPTY), late);
       cluster.stop(1);
       replaceShard(0, late, early); // as if the backup had come just before the drop
 
@@ -276,9 +277,9 @@ class BackupTest {
       QueueRef home = ClusterMemberTest.declare(cluster.broker(1), "home", 0);
       QueueRef target = ClusterMemberTest.declare(cluster.broker(1), "target", 1);
       commit(cluster.broker(1), home, target);
-      write(cluster.member(1).status().backup(), early);
+      write(cluster.member(1).status().backup(ByteString.EMPTY), early);
       commit(cluster.broker(1), home, target);
-      write(cluster.member(1).status().backup(), late);
+      write(cluster.member(1).status().backup(ByteString.EMPTY), late);
       cluster.stop(1);
       replaceShard(0, late, early);
 
@@ -322,13 +323,13 @@ class BackupTest {
       }
     }
     Files.writeString(
-        backup.resolve(ClusterBackup.MANIFEST),
+        backup.resolve(ManifestFile.NAME),
         TextFormat.printer().printToString(manifest.clearGroups().addAllGroups(groups)));
   }
 
   private static BackupManifest.Builder readManifest(Path backup) throws IOException {
     BackupManifest.Builder manifest = BackupManifest.newBuilder();
-    TextFormat.merge(Files.readString(backup.resolve(ClusterBackup.MANIFEST)), manifest);
+    TextFormat.merge(Files.readString(backup.resolve(ManifestFile.NAME)), manifest);
     return manifest;
   }
 
@@ -406,7 +407,7 @@ class BackupTest {
       QueueRef queue = ClusterMemberTest.declare(cluster.broker(1), "q", 0);
       publish(cluster.broker(1), PublishOptions.NONE, "m", queue);
       awaitConfirms();
-      write(cluster.member(1).status().backup(), backup);
+      write(cluster.member(1).status().backup(ByteString.EMPTY), backup);
 
       assertThatThrownBy(() -> restoreOver(1, backup))
           .hasMessageContaining("this node has other data")
@@ -460,7 +461,7 @@ class BackupTest {
         publish(broker, PublishOptions.NONE, i + PADDING, left, right);
       }
       awaitConfirms();
-      write(cluster.member(1).status().backup(), directory.resolve("intact"));
+      write(cluster.member(1).status().backup(ByteString.EMPTY), directory.resolve("intact"));
       try (Stream<Path> files = Files.walk(directory.resolve("node1/pages"))) {
         for (Path file : files.filter(Files::isRegularFile).toList()) {
           Files.write(file, new byte[(int) Files.size(file)], StandardOpenOption.WRITE);
@@ -482,7 +483,7 @@ class BackupTest {
     while (true) {
       Path backup = Files.createTempDirectory(directory, "backup");
       try {
-        write(cluster.member(1).status().backup(), backup);
+        write(cluster.member(1).status().backup(ByteString.EMPTY), backup);
         return backup;
       } catch (ExecutionException e) {
         if (System.nanoTime() - end > 0) {
@@ -513,7 +514,7 @@ class BackupTest {
               .filter(node -> !membership.shardsOf(node).contains(1))
               .findAny()
               .orElseThrow();
-      try (Backup backup = cluster.member(lacking).status().backup()) {
+      try (Backup backup = cluster.member(lacking).status().backup(ByteString.EMPTY)) {
         writeFirstData(backup, directory.resolve("backup"));
         for (int node = 1; node <= 4; node++) {
           if (node != lacking) {

@@ -2,6 +2,7 @@ package io.quorate.raftqueue.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.quorate.link.v1.Ping;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.Broker;
@@ -183,8 +184,10 @@ class DiskAlarmTest {
       assertThat(snapshotBytes(directory.toFile(), false)).isGreaterThan(50 << 20);
       cluster.broker(1).purge(purged).get(30, TimeUnit.SECONDS);
       if (event.equals("backups")) {
-        BackupTest.write(cluster.member(1).status().backup(), backups.resolve("first"));
-        BackupTest.write(cluster.member(1).status().backup(), backups.resolve("second"));
+        BackupTest.write(
+            cluster.member(1).status().backup(ByteString.EMPTY), backups.resolve("first"));
+        BackupTest.write(
+            cluster.member(1).status().backup(ByteString.EMPTY), backups.resolve("second"));
       } else {
         takeSnapshot(cluster);
         cluster.stop(1);

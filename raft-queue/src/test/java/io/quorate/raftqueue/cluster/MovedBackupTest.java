@@ -2,6 +2,7 @@ package io.quorate.raftqueue.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.admin.Backup;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
@@ -37,7 +38,7 @@ class MovedBackupTest {
       QueueRef copied = ClusterMemberTest.declare(broker, "copied", 0);
       fill(broker, List.of(arrived, copied));
 
-      Backup taken = cluster.member(1).status().backup();
+      Backup taken = cluster.member(1).status().backup(ByteString.EMPTY);
       move(broker, arrived, 0);
       TestCluster.await(() -> broker.catalog().queue(arrived.id()).ref().shard() == 0);
 

@@ -562,7 +562,9 @@ class StreamFilesTest {
     await(() -> cluster.gauge(1, "quorate.segments.damaged") == 1);
     assertThat(read).isNotDone();
     assertThatThrownBy(
-            () -> BackupTest.write(cluster.member(1).status().backup(), directory.resolve("copy")))
+            () ->
+                BackupTest.write(
+                    cluster.member(1).status().backup(ByteString.EMPTY), directory.resolve("copy")))
         .hasMessageContaining("is damaged");
 
     streams(1).trim(stream, second, "guest", true).get(60, SECONDS);
@@ -654,7 +656,7 @@ class StreamFilesTest {
     publish(1, SEGMENT + 10, LARGE);
     long saved = published;
     Path target = directory.resolve("backup");
-    var backup = cluster.member(nodeWithoutReplica()).status().backup();
+    var backup = cluster.member(nodeWithoutReplica()).status().backup(ByteString.EMPTY);
     BackupTest.writeFirstData(backup, target);
     publish(1, 10, LARGE);
     streams(1).trim(stream, published, "guest", true).get(60, SECONDS);

@@ -51,8 +51,16 @@ public final class Fetch {
   public static final class UnavailableException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    private UnavailableException(String message) {
+    private final boolean hasWrongBytes;
+
+    private UnavailableException(String message, boolean hasWrongBytes) {
       super(message);
+      this.hasWrongBytes = hasWrongBytes;
+    }
+
+    /** Whether a source has delivered the whole file, but with other bytes. */
+    public boolean hasWrongBytes() {
+      return hasWrongBytes;
     }
   }
 
@@ -180,6 +188,7 @@ public final class Fetch {
     private long keptBytes;
     private long position;
     private long unforcedBytes;
+    private boolean hasWrongBytes;
     private long waitStartNanos;
 
     Transfer(List<Range> ranges, @Nullable Digest digest, FetchTarget target) {
@@ -202,7 +211,8 @@ public final class Fetch {
                   ? "there is no source"
                   : problems.entrySet().stream()
                       .map(problem -> problem.getKey() + ": " + problem.getValue())
-                      .collect(Collectors.joining("; ")));
+                      .collect(Collectors.joining("; ")),
+              hasWrongBytes);
         }
       } catch (GoneException e) {
         expect(position - wanted.bytes());
@@ -290,6 +300,7 @@ public final class Fetch {
 
     private void blame(FileSource source, Exception problem) {
       problems.put(source.name(), describe(problem));
+      hasWrongBytes |= problem instanceof WrongBytesException;
     }
 
     private void readRest(FileSource source) throws IOException, ReadFailure {

@@ -3,10 +3,14 @@ package io.quorate.raftqueue.settings;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -19,6 +23,10 @@ public final class ValueTypes {
   private static final Pattern AMOUNT = Pattern.compile("([0-9]{1,18})\\s*([A-Za-z]*)");
 
   private static final Pattern URL = Pattern.compile("[A-Za-z][A-Za-z0-9+.-]+://");
+
+  private static final Pattern BUCKET =
+      Pattern.compile(
+          "s3://[a-z0-9][a-z0-9._-]{1,61}[a-z0-9](/(?!\\.\\.?(/|$))[^/\\p{Cntrl}]*){0,32}");
 
   private ValueTypes() {}
 
@@ -79,6 +87,7 @@ public final class ValueTypes {
                 case "s" -> 1000L;
                 case "m", "min" -> 60_000L;
                 case "h" -> 3_600_000L;
+                case "d" -> 86_400_000L;
                 case "" -> throw new IllegalArgumentException("the unit is missing; not " + what);
                 default -> throw new IllegalArgumentException("not " + what);
               };
@@ -148,6 +157,40 @@ public final class ValueTypes {
   public static ValueType<String> optionalPath() {
     ValueType<String> line = text("a path, or nothing", ".*");
     return new Described<>(line.description(), text -> requireNoUrl(line.parse(text)));
+  }
+
+  /** Where backups are: the text of a path or of a bucket's URL, or an empty text. */
+  public static ValueType<String> place() {
+    String what = "a path or s3://BUCKET/PREFIX";
+    return new Described<>(
+        what + ", or nothing",
+        text -> {
+          Matcher url = URL.matcher(text);
+          if (!url.lookingAt()) {
+            return optionalPath().parse(text);
+          }
+          if (!BUCKET.matcher(text).matches()) {
+            throw new IllegalArgumentException(
+                "a URL (%s) that names no bucket; expected %s, with the server in AWS_ENDPOINT_URL"
+                    .formatted(url.group(), what));
+          }
+          return text;
+        });
+  }
+
+  public static ValueType<Optional<Instant>> optionalMoment() {
+    String what = "a moment such as 2027-01-05T09:30:00Z";
+    return new Described<>(
+        what + ", or nothing",
+        text -> {
+          try {
+            return text.isEmpty()
+                ? Optional.empty()
+                : Optional.of(OffsetDateTime.parse(text).toInstant());
+          } catch (DateTimeParseException e) {
+            throw new IllegalArgumentException("not " + what, e);
+          }
+        });
   }
 
   /** As a path, s3://bucket would name a local directory "s3:". The rest may have a password. */

@@ -438,13 +438,18 @@ public final class CatalogReplica implements ReplicatedState {
   /** Reads a snapshot into a catalog. Returns the requests that were applied before it. */
   public static AppliedRequests read(Path file, LocalCatalog target) throws IOException {
     try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
-      AppliedRequests requests = AppliedRequests.parseDelimitedFrom(in);
-      if (requests == null) {
-        throw new IOException("cannot read a catalog snapshot: the file is empty");
-      }
-      target.restore(CatalogSnapshot.readFrom(in));
-      return requests;
+      return read(in, target);
     }
+  }
+
+  /** As the other form, for the content of such a file. */
+  public static AppliedRequests read(InputStream in, LocalCatalog target) throws IOException {
+    AppliedRequests requests = AppliedRequests.parseDelimitedFrom(in);
+    if (requests == null) {
+      throw new IOException("cannot read a catalog snapshot: the file is empty");
+    }
+    target.restore(CatalogSnapshot.readFrom(in));
+    return requests;
   }
 
   @Override

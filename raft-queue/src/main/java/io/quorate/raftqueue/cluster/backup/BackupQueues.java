@@ -2,6 +2,7 @@ package io.quorate.raftqueue.cluster.backup;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.quorate.log.v1.BackupFile;
 import io.quorate.log.v1.BackupGroup;
 import io.quorate.log.v1.BackupManifest;
 import io.quorate.message.v1.SavedPart;
@@ -12,6 +13,7 @@ import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.stream.Block;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
+import io.quorate.raftqueue.cluster.backup.repository.SavedBackup;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.queue.saved.SavedParts;
@@ -24,12 +26,8 @@ import io.quorate.raftqueue.shard.ShardSnapshot;
 import io.quorate.raftqueue.stream.Segment;
 import io.quorate.raftqueue.stream.StreamState;
 import io.quorate.raftqueue.stream.disk.DiskSegments;
-import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -42,8 +40,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads single queues from the directory of a backup, and needs no node. It holds one shard in
- * memory at a time. For one thread.
+ * Reads single queues from a backup, and needs no node. It holds one shard in memory at a time. For
+ * one thread.
  */
 public final class BackupQueues {
 
@@ -76,20 +74,22 @@ public final class BackupQueues {
 
   private static final long MAX_UNWANTED_BYTES = 8 << 20;
 
-  private final Path directory;
+  private final SavedBackup backup;
   private final BackupManifest manifest;
   private final LocalCatalog catalog = new LocalCatalog(queue -> {});
 
   /** The restore of a virtual host opens many queues of one shard in a row. */
   private @Nullable Shard lastOpened;
 
-  /** Fails with a text for the user if the backup is incomplete or damaged. */
-  public BackupQueues(Path directory) throws IOException {
-    this.directory = directory;
-    this.manifest = ManifestFile.read(directory);
+  /** Fails with a text for the user if the backup is damaged. */
+  public BackupQueues(SavedBackup backup) throws IOException {
+    this.backup = backup;
+    this.manifest = backup.manifest();
     for (BackupGroup group : manifest.getGroupsList()) {
       if (group.getGroup() == RaftGroup.CATALOG) {
-        CatalogReplica.read(stateFile(group), catalog);
+        try (InputStream in = backup.open(group.getFiles(0))) {
+          CatalogReplica.read(in, catalog);
+        }
       }
     }
   }
@@ -210,27 +210,29 @@ public final class BackupQueues {
             neededBytes.set(state.store().pageableBytes());
           }
         };
-    try (InputStream in = new BufferedInputStream(Files.newInputStream(stateFile(group)))) {
+    String pages = besideState(group, BackupPages.DIRECTORY);
+    try (InputStream in = backup.open(group.getFiles(0))) {
       return ShardSnapshot.read(
-          in, new ReadOnlyPages(besideState(group, BackupPages.DIRECTORY)), shed);
+          in,
+          new ReadOnlyPages(
+              (name, offset, length) -> backup.read(backup.file(pages + name), offset, length)),
+          shed);
     }
   }
 
-  private Path stateFile(BackupGroup group) throws IOException {
-    return ManifestFile.verify(directory, group.getFiles(0), OutputStream.nullOutputStream());
+  /** The name of a folder of a group, with a slash at its end. */
+  private static String besideState(BackupGroup group, String name) {
+    String state = group.getFiles(0).getName();
+    return state.substring(0, state.lastIndexOf('/') + 1) + name + "/";
   }
 
-  private Path besideState(BackupGroup group, String name) {
-    return directory.resolve(group.getFiles(0).getName()).resolveSibling(name);
-  }
-
-  private static final class SegmentReader implements Reader {
+  private final class SegmentReader implements Reader {
     private final StreamState stream;
-    private final Path segments;
+    private final String segments;
     private @Nullable Segment loaded;
     private List<Block> blocks = List.of();
 
-    SegmentReader(StreamState stream, Path segments) {
+    SegmentReader(StreamState stream, String segments) {
       this.stream = stream;
       this.segments = segments;
     }
@@ -243,11 +245,16 @@ public final class BackupQueues {
         return SavedPart.getDefaultInstance();
       }
       if (!segment.equals(loaded)) {
-        Path file = segments.resolve(DiskSegments.name(stream.id(), segment.firstOffset()));
-        if (!DiskSegments.isIntact(file, segment)) {
-          throw new IOException("the file " + file + " is missing or damaged");
+        BackupFile file =
+            backup.file(segments + DiskSegments.name(stream.id(), segment.firstOffset()));
+        blocks = Block.readAll(UnsafeByteOperations.unsafeWrap(backup.readAll(file)));
+        Segment found = Segment.empty(segment.firstOffset());
+        for (Block block : blocks) {
+          found = found.with(block.header());
         }
-        blocks = Block.readAll(UnsafeByteOperations.unsafeWrap(Files.readAllBytes(file)));
+        if (!found.equals(segment)) {
+          throw new IOException("the file " + file.getName() + " is damaged");
+        }
         loaded = segment;
       }
       return SavedParts.ofBlocks(blocks, offset, stream.nextOffset());

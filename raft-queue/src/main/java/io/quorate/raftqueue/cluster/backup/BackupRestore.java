@@ -15,6 +15,9 @@ import io.quorate.raftqueue.api.cluster.ClusterId;
 import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
+import io.quorate.raftqueue.cluster.backup.repository.Progress;
+import io.quorate.raftqueue.cluster.backup.repository.Repository;
+import io.quorate.raftqueue.cluster.backup.repository.SavedBackup;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.queue.Producers;
@@ -35,6 +38,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -52,13 +56,10 @@ public final class BackupRestore {
 
   private static final Logger LOG = LoggerFactory.getLogger(BackupRestore.class);
 
-  /** Has the id of the backup that the data came from. */
-  private static final String RESTORED = "restored";
-
   private static final String TEMPORARY = "restore";
 
   private final ClusterConfig config;
-  private final Path backup;
+  private final SavedBackup backup;
   private final Path temporary;
 
   /** The number of the last dead letter of each queue, also of outboxes. */
@@ -66,7 +67,7 @@ public final class BackupRestore {
 
   private final HeldAtRestore held = new HeldAtRestore();
 
-  private BackupRestore(ClusterConfig config, Path backup) {
+  private BackupRestore(ClusterConfig config, SavedBackup backup) {
     this.config = config;
     this.backup = backup;
     this.temporary = config.dataDir().resolve(TEMPORARY);
@@ -80,37 +81,31 @@ public final class BackupRestore {
    *     message says so
    */
   public static void run(ClusterConfig config) throws IOException {
-    String directory = config.settings().get(ClusterSettings.RESTORE);
-    if (!directory.isEmpty()) {
-      Path backup = Path.of(directory);
-      try {
-        new BackupRestore(config, backup).run();
-      } catch (IOException e) {
-        String reason =
-            e.getClass() == IOException.class ? String.valueOf(e.getMessage()) : e.toString();
-        throw new IOException("cannot restore the backup %s: %s".formatted(backup, reason), e);
+    String place = config.settings().get(ClusterSettings.RESTORE);
+    if (place.isEmpty()) {
+      return;
+    }
+    RestoreOrigin origin = new RestoreOrigin(config);
+    try {
+      if (GroupFounder.hasGroups(config.raftDirectory())) {
+        origin.requireRestored();
+        LOG.info("the data of this node came from a backup in {}", place);
+        return;
       }
+      try (Repository repository = Repository.at(place)) {
+        new BackupRestore(config, origin.open(repository)).restoreAll(origin);
+      }
+    } catch (IOException e) {
+      throw new IOException(
+          "cannot restore the backup %s: %s".formatted(place, Repository.explain(e)), e);
     }
   }
 
-  private void run() throws IOException {
+  private void restoreAll(RestoreOrigin origin) throws IOException {
     Path data = config.raftDirectory();
-    Path marker = config.dataDir().resolve(RESTORED);
-    if (GroupFounder.hasGroups(data)) {
-      if (!Files.exists(marker)
-          || (Files.exists(backup.resolve(ClusterBackup.MANIFEST))
-              && !Files.readString(marker).equals(ManifestFile.read(backup).getId()))) {
-        throw new IOException(
-            "this node has other data in %s: expected an empty directory"
-                .formatted(config.dataDir()));
-      }
-      LOG.info("the data of this node came from the backup {}", backup);
-      return;
-    }
-    BackupManifest manifest = ManifestFile.read(backup);
-    checkFiles(manifest);
-    LOG.info(
-        "restoring the backup of cluster '{}' of {}", manifest.getCluster(), manifest.getTime());
+    BackupManifest manifest = backup.manifest();
+    backup.requireFiles();
+    LOG.info("restoring the backup of cluster '{}' of {}", manifest.getCluster(), backup.time());
     DurableFiles.delete(temporary);
     Path groups = Files.createDirectories(temporary.resolve("raft"));
     ClusterConfig.Node self = config.self();
@@ -120,8 +115,8 @@ public final class BackupRestore {
             config.cluster(),
             new RatisConfig.Peer(self.id(), self.host(), self.raftPort()));
     try {
+      copyFiles(manifest);
       for (BackupGroup group : manifest.getGroupsList()) {
-        copy(group.getFiles(0), state(group));
         if (group.getGroup() != RaftGroup.CATALOG) {
           readLastLetters(state(group));
           held.read(state(group));
@@ -131,7 +126,7 @@ public final class BackupRestore {
         restore(group, manifest, founder);
       }
       moveSegments();
-      DurableFiles.write(marker, manifest.getId());
+      origin.remember(backup);
       DurableFiles.delete(data);
       Files.move(groups, data, StandardCopyOption.ATOMIC_MOVE);
       DurableFiles.forceDirectory(config.dataDir());
@@ -143,21 +138,20 @@ public final class BackupRestore {
 
   // ---- the backup
 
-  /** Finds missing files before the long work begins. */
-  private void checkFiles(BackupManifest manifest) throws IOException {
+  private void copyFiles(BackupManifest manifest) throws IOException {
+    Map<Path, BackupFile> targets = new LinkedHashMap<>();
     for (BackupGroup group : manifest.getGroupsList()) {
-      for (BackupFile file : group.getFilesList()) {
-        Path path = backup.resolve(file.getName());
-        if (!Files.exists(path)) {
-          throw new IOException("the file " + path + " is missing");
-        }
-        if (Files.size(path) != file.getSize()) {
-          throw new IOException(
-              "the file %s is damaged: expected %d bytes, got %d"
-                  .formatted(path, file.getSize(), Files.size(path)));
-        }
+      targets.put(state(group), group.getFiles(0));
+      for (BackupFile file : group.getFilesList().subList(1, group.getFilesCount())) {
+        String segment = BackupSegments.segmentOf(file.getName());
+        targets.put(
+            segment == null
+                ? pages(group).resolve(Path.of(file.getName()).getFileName())
+                : segments().resolve(group.getGroup() + "/" + segment),
+            file);
       }
     }
+    backup.copy(targets, Progress.of("copied", backup.bytes(), LOG::info));
   }
 
   // ---- the new cluster
@@ -165,16 +159,6 @@ public final class BackupRestore {
   private void restore(BackupGroup group, BackupManifest manifest, GroupFounder founder)
       throws IOException {
     Path state = state(group);
-    Path pages = temporary.resolve("pages");
-    for (BackupFile file : group.getFilesList().subList(1, group.getFilesCount())) {
-      String segment = BackupSegments.segmentOf(file.getName());
-      Path target =
-          segment == null
-              ? pages.resolve(Path.of(file.getName()).getFileName())
-              : segments().resolve(group.getGroup() + "/" + segment);
-      Files.createDirectories(target.getParent());
-      copy(file, target);
-    }
     // A shard without entries has the index -1.
     long index = Math.max(0, group.getIndex());
     if (group.getGroup() == RaftGroup.CATALOG) {
@@ -202,7 +186,7 @@ public final class BackupRestore {
     } else {
       amendQueues(state);
     }
-    founder.found(group.getGroup(), state, pages, group.getTerm(), index);
+    founder.found(group.getGroup(), state, pages(group), group.getTerm(), index);
   }
 
   /**
@@ -230,6 +214,10 @@ public final class BackupRestore {
         .filter(i -> effects.get(i).refusal() == null)
         .mapToObj(changes::get)
         .toList();
+  }
+
+  private Path pages(BackupGroup group) {
+    return temporary.resolve("pages" + group.getGroup());
   }
 
   private Path segments() {
@@ -290,13 +278,6 @@ public final class BackupRestore {
     return level >= Release.LEVEL_3
         ? amended.setRestoredUpTo(last).build()
         : amended.setDeliveryWatermark(Math.max(queue.getDeliveryWatermark(), last)).build();
-  }
-
-  private void copy(BackupFile file, Path target) throws IOException {
-    try (OutputStream out = Files.newOutputStream(target)) {
-      ManifestFile.verify(backup, file, out);
-    }
-    DurableFiles.forceFile(target);
   }
 
   /**

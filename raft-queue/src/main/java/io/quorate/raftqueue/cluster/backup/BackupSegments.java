@@ -14,6 +14,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -67,7 +68,13 @@ final class BackupSegments {
         Files.createLink(
             link, shard.files().path(file.getValue().streamId(), segment.firstOffset()));
         files.add(
-            SnapshotFile.newBuilder().setName(file.getKey()).setSize(segment.bytes()).build());
+            SnapshotFile.newBuilder()
+                .setName(file.getKey())
+                .setSize(segment.bytes())
+                .setVersion(
+                    HeldFiles.version(
+                        file.getKey(), HexFormat.of().formatHex(segment.toRecord().toByteArray())))
+                .build());
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -1,9 +1,11 @@
 package io.quorate.raftqueue.cluster.backup;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.link.v1.SnapshotFile;
 import io.quorate.link.v1.SnapshotReply;
 import io.quorate.link.v1.SnapshotRequest;
+import io.quorate.log.v1.HeldGroup;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.catalog.CatalogSnapshot;
 import io.quorate.raftqueue.catalog.replica.CatalogReplica;
@@ -21,7 +23,11 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -46,7 +52,7 @@ public final class BackupSnapshots {
   private static final String STATE = "state";
 
   /** Small, so that other messages on the same link wait little. */
-  private static final int CHUNK_BYTES = 512 << 10;
+  static final int CHUNK_BYTES = 512 << 10;
 
   private static final long BARRIER_TIMEOUT_MS = 20_000;
 
@@ -62,7 +68,8 @@ public final class BackupSnapshots {
       BackupPages pageFiles,
       BackupSegments segments,
       CompletableFuture<Long> written,
-      CompletableFuture<SnapshotReply> described) {
+      CompletableFuture<SnapshotReply> described,
+      Set<Integer> checkedFiles) {
     Path state() {
       return directory.resolve(STATE);
     }
@@ -72,6 +79,7 @@ public final class BackupSnapshots {
     }
   }
 
+  private final int self;
   private final Path directory;
   private final Map<Integer, RaftGroup> groups;
   private final IntFunction<@Nullable ShardReplica> shards;
@@ -95,6 +103,7 @@ public final class BackupSnapshots {
       Executor io)
       throws IOException {
     this.directory = config.dataDir().resolve(DIRECTORY);
+    this.self = config.nodeId();
     this.groups = groups;
     this.shards = shards;
     this.readBarrier = readBarrier;
@@ -119,13 +128,19 @@ public final class BackupSnapshots {
         case PREPARE -> prepare(shard(group), reader);
         case PAUSE -> shard(group).pause(id, request.getPauseMs()).thenApply(paused -> empty);
         case RESUME -> shard(group).resume(id).thenApply(resumed -> empty);
-        case DESCRIBE -> find(id).described();
+        case DESCRIBE -> compare(find(id), request.getHeld());
         case AT_ONCE, UNRECOGNIZED ->
             throw unavailable("this node does not know the step " + request.getStepValue());
       };
     } catch (RefusedException e) {
       return CompletableFuture.failedFuture(e);
     }
+  }
+
+  private CompletableFuture<SnapshotReply> compare(Snapshot snapshot, HeldGroup held) {
+    return snapshot
+        .described()
+        .thenApplyAsync(files -> HeldFiles.compare(files, snapshot.directory(), held), io);
   }
 
   private CompletableFuture<SnapshotReply> prepare(ShardReplica replica, Object reader) {
@@ -171,7 +186,8 @@ public final class BackupSnapshots {
             .whenComplete((reply, failure) -> segments.release());
     ShardReplica shard = shards.apply(replica.id());
     BackupPages pages = new BackupPages(shard, files);
-    Snapshot snapshot = new Snapshot(id, reader, files, pages, segments, written, described);
+    Snapshot snapshot =
+        new Snapshot(id, reader, files, pages, segments, written, described, new HashSet<>());
     snapshots.put(id, snapshot);
     return snapshot;
   }
@@ -211,10 +227,10 @@ public final class BackupSnapshots {
         });
   }
 
-  private static SnapshotReply describe(Snapshot snapshot, long term, long index) {
+  private SnapshotReply describe(Snapshot snapshot, long term, long index) {
     SnapshotReply.Builder reply =
         SnapshotReply.newBuilder().setSnapshot(snapshot.id()).setTerm(term).setIndex(index);
-    reply.addFiles(file(snapshot.directory(), STATE));
+    reply.addFiles(file(snapshot.directory(), STATE).toBuilder().clearVersion());
     snapshot.pageFiles().readList(snapshot.state());
     if (Files.isDirectory(snapshot.pages())) {
       try (Stream<Path> names = Files.list(snapshot.pages())) {
@@ -257,12 +273,18 @@ public final class BackupSnapshots {
     return new RefusedException(RefusedException.Reason.UNAVAILABLE, text);
   }
 
-  /** A page file may still grow; the snapshot does not refer to what is added. */
-  private static SnapshotFile file(Path directory, String name) {
+  /**
+   * A page file may still grow; the snapshot does not refer to what is added. Its name alone is no
+   * version, because a later process may give it to another file.
+   */
+  private SnapshotFile file(Path directory, String name) {
     try {
+      BasicFileAttributes file =
+          Files.readAttributes(directory.resolve(name), BasicFileAttributes.class);
       return SnapshotFile.newBuilder()
           .setName(name)
-          .setSize(Files.size(directory.resolve(name)))
+          .setSize(file.size())
+          .setVersion(HeldFiles.version(name, List.of(self, file.size(), file.lastModifiedTime())))
           .build();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -276,10 +298,7 @@ public final class BackupSnapshots {
           Snapshot snapshot = find(id);
           SnapshotFile read =
               snapshot.described().getNow(SnapshotReply.getDefaultInstance()).getFiles(file);
-          if (offset == 0) {
-            snapshot.pageFiles().check(read.getName());
-            snapshot.segments().check(read.getName());
-          }
+          checkOnce(snapshot, file, read.getName());
           ByteBuffer bytes =
               ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, read.getSize() - offset));
           try (FileChannel channel =
@@ -292,9 +311,19 @@ public final class BackupSnapshots {
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }
-          return ByteString.copyFrom(bytes.flip());
+          return UnsafeByteOperations.unsafeWrap(bytes.array());
         },
         io);
+  }
+
+  private static void checkOnce(Snapshot snapshot, int file, String name) {
+    synchronized (snapshot.checkedFiles()) {
+      if (!snapshot.checkedFiles().contains(file)) {
+        snapshot.pageFiles().check(name);
+        snapshot.segments().check(name);
+        snapshot.checkedFiles().add(file);
+      }
+    }
   }
 
   public void release(long id) {

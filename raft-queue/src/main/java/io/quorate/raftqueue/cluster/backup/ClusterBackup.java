@@ -1,13 +1,14 @@
 package io.quorate.raftqueue.cluster.backup;
 
 import com.google.protobuf.ByteString;
-import io.quorate.link.v1.SnapshotFile;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.link.v1.SnapshotReply;
 import io.quorate.link.v1.SnapshotRequest;
 import io.quorate.link.v1.SnapshotRequest.Step;
-import io.quorate.log.v1.BackupFile;
 import io.quorate.log.v1.BackupGroup;
+import io.quorate.log.v1.BackupHoldings;
 import io.quorate.log.v1.BackupManifest;
+import io.quorate.log.v1.HeldGroup;
 import io.quorate.raftqueue.api.admin.Backup;
 import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.api.cluster.Release;
@@ -15,6 +16,7 @@ import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.catalog.CatalogSnapshot;
 import io.quorate.raftqueue.catalog.LocalCatalog;
+import io.quorate.raftqueue.cluster.backup.repository.ManifestFile;
 import io.quorate.raftqueue.cluster.config.ClusterConfig;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import io.quorate.raftqueue.cluster.peer.Members;
@@ -35,18 +37,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a backup from the replicas of all groups. First it takes all snapshots, at a {@link
- * ConsistentCut}. Then it reads their files, one chunk at a time, and ends with the manifest.
+ * ConsistentCut}. Then a {@link BackupSender} passes on their files.
  */
 public final class ClusterBackup implements Backup {
-
-  /** Version of the format. */
-  static final int VERSION = 1;
-
-  public static final String MANIFEST = "manifest";
 
   private static final int MAX_CUTS = 5;
 
@@ -91,13 +88,11 @@ public final class ClusterBackup implements Backup {
   private final BackupManifest.Builder manifest;
   private final List<Source> sources = new ArrayList<>();
 
-  // The file that is being read.
-  private int source;
-  private int file;
-  private long offset;
-  private final CRC32C checksum = new CRC32C();
+  private final BackupHoldings holdings;
 
-  private boolean isCutDue = true;
+  /** Null until a cut has succeeded. */
+  private volatile @Nullable BackupSender sender;
+
   private int repetitions;
   private volatile boolean closed;
 
@@ -108,7 +103,8 @@ public final class ClusterBackup implements Backup {
       LeaderDirectory leaders,
       NodeLinks links,
       BackupSnapshots local,
-      NodeRpc rpc) {
+      NodeRpc rpc,
+      ByteString holdings) {
     this.self = config.nodeId();
     this.catalog = catalog;
     this.refreshCatalog = refreshCatalog;
@@ -117,14 +113,29 @@ public final class ClusterBackup implements Backup {
     this.links = links;
     this.local = local;
     this.rpc = rpc;
+    this.holdings = parse(holdings);
     this.manifest =
         BackupManifest.newBuilder()
-            .setVersion(VERSION)
+            .setVersion(ManifestFile.WHOLE_FILES)
             .setId(UUID.randomUUID().toString())
             .setCluster(config.cluster())
             .setTime(Instant.now().toString())
             .setQuorate(Release.THIS.version())
             .addAllNodes(membership.nodes().keySet());
+  }
+
+  /** Holdings only save work, so a caller whose holdings cannot be read gets everything. */
+  private static BackupHoldings parse(ByteString holdings) {
+    try {
+      return BackupHoldings.parseFrom(holdings);
+    } catch (InvalidProtocolBufferException e) {
+      return BackupHoldings.getDefaultInstance();
+    }
+  }
+
+  private HeldGroup held(int group) {
+    return holdings.getGroupsOrDefault(
+        BackupSender.folderOf(group), HeldGroup.getDefaultInstance());
   }
 
   @Override
@@ -136,14 +147,8 @@ public final class ClusterBackup implements Backup {
     if (catalog.membership().isLevelTooLow()) {
       return CompletableFuture.failedFuture(RefusedException.levelTooLow());
     }
-    if (isCutDue) {
-      return prepareShards().thenCompose(prepared -> tryCut());
-    }
-    return source < sources.size()
-        ? read(sources.get(source))
-        : CompletableFuture.completedFuture(
-            new Part(
-                MANIFEST, ByteString.copyFromUtf8(ManifestFile.print(manifest.build())), true));
+    BackupSender files = sender;
+    return files == null ? prepareShards().thenCompose(prepared -> tryCut()) : files.next();
   }
 
   // ---- all groups at one moment
@@ -198,20 +203,21 @@ public final class ClusterBackup implements Backup {
 
   /** Waits until the snapshots of a cut are written. */
   private CompletableFuture<Part> describe(List<Source> prepared, CatalogSnapshot captured) {
-    isCutDue = false;
     manifest.clearNodes().addAllNodes(captured.membership().nodes().keySet());
     return CompletableFuture.allOf(
             prepared.stream().map(this::describe).toArray(CompletableFuture<?>[]::new))
         .thenCompose(shards -> explained(RaftGroup.CATALOG, self, local.save(captured, this)))
         .thenAccept(snapshot -> add(RaftGroup.CATALOG, self, snapshot))
-        .thenApply(all -> PROGRESS);
+        .thenApply(all -> beginFiles());
   }
 
   private CompletableFuture<Void> describe(Source prepared) {
     return explained(
             prepared.group().getGroup(),
             prepared.node(),
-            ask(prepared.node(), prepared.request(Step.DESCRIBE)))
+            ask(
+                prepared.node(),
+                prepared.request(Step.DESCRIBE).setHeld(held(prepared.group().getGroup()))))
         .thenAccept(snapshot -> replace(prepared, snapshot));
   }
 
@@ -253,8 +259,8 @@ public final class ClusterBackup implements Backup {
   // ---- snapshots and their files
 
   /**
-   * The nodes that may have the group: this one first, since its files need no link, then
-   * followers.
+   * The nodes that may have the group: first the one whose page files the caller holds, then this
+   * one, since its files need no link, then followers.
    */
   private Deque<Integer> candidates(int group) {
     LeaderDirectory.Leader leader = leaders.leader(group);
@@ -262,7 +268,8 @@ public final class ClusterBackup implements Backup {
     catalog.membership().groups().getOrDefault(group, List.of()).stream()
         .filter(links::isReachable)
         .sorted(
-            Comparator.comparing((Integer node) -> node != self)
+            Comparator.comparing((Integer node) -> node != held(group).getNode())
+                .thenComparing(node -> node != self)
                 .thenComparing(node -> leader != null && leader.node() == node))
         .forEach(nodes::add);
     return nodes;
@@ -303,7 +310,7 @@ public final class ClusterBackup implements Backup {
         failure -> CompletableFuture.failedFuture(explain(group, node, failure)));
   }
 
-  private static RefusedException explain(int group, int node, Throwable failure) {
+  static RefusedException explain(int group, int node, Throwable failure) {
     return new RefusedException(
         Reason.UNAVAILABLE,
         "no backup of %s from node %d: %s; try again"
@@ -314,44 +321,19 @@ public final class ClusterBackup implements Backup {
                     RefusedException.cause(failure).getMessage(), "no reply in time")));
   }
 
-  private CompletableFuture<Part> read(Source current) {
-    int group = current.group().getGroup();
-    long snapshot = current.snapshot().getSnapshot();
-    SnapshotFile read = current.snapshot().getFiles(file);
-    String name = Members.groupName(group).replace(' ', '-') + "/" + read.getName();
-    return (current.node() == self
-            ? local.read(snapshot, file, offset)
-            : rpc.readSnapshot(current.node(), snapshot, file, offset))
-        .thenApply(
-            data -> {
-              checksum.update(data.asReadOnlyByteBuffer());
-              offset += data.size();
-              if (offset == read.getSize()) {
-                endFile(current, name, read.getSize());
-              }
-              return new Part(name, data, false);
-            })
-        .exceptionallyCompose(
-            failure -> CompletableFuture.failedFuture(explain(group, current.node(), failure)));
-  }
-
-  private void endFile(Source current, String name, long size) {
-    current
-        .group()
-        .addFiles(
-            BackupFile.newBuilder()
-                .setName(name)
-                .setSize(size)
-                .setChecksum((int) checksum.getValue()));
-    checksum.reset();
-    offset = 0;
-    file++;
-    if (file == current.snapshot().getFilesCount()) {
-      manifest.addGroups(current.group());
-      release(current);
-      file = 0;
-      source++;
+  /** Goes on with the files, once all snapshots are written. */
+  private synchronized Part beginFiles() {
+    List<BackupSender.Group> groups = new ArrayList<>();
+    for (Source one : sources) {
+      SnapshotSource files = new SnapshotSource(one.node(), one.snapshot(), self, local, rpc);
+      groups.add(new BackupSender.Group(one.group().build(), files, () -> release(one)));
     }
+    BackupSender begun = new BackupSender(manifest.build(), groups);
+    sender = begun;
+    if (closed) {
+      begun.close();
+    }
+    return PROGRESS;
   }
 
   private void release(Source released) {
@@ -366,6 +348,10 @@ public final class ClusterBackup implements Backup {
   @Override
   public synchronized void close() {
     closed = true;
+    BackupSender files = sender;
+    if (files != null) {
+      files.close();
+    }
     sources.forEach(this::release);
   }
 }

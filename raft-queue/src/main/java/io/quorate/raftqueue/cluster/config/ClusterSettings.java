@@ -5,7 +5,9 @@ import io.quorate.raftqueue.settings.SettingGroup;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.settings.ValueTypes;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Settings of the cluster: shards, replication, elections, requests. */
@@ -97,10 +99,17 @@ public final class ClusterSettings {
   public static final Setting<String> RESTORE =
       GROUP.declare(
           "cluster.restore",
-          ValueTypes.optionalPath(),
+          ValueTypes.place(),
           "",
-          "Directory with a backup from which this node creates a new cluster of one node."
-              + " The setting is ignored once the node has restored the backup.");
+          "Directory or bucket with backups. This node creates a new cluster of one node from the"
+              + " newest one. The setting is ignored once the node has restored a backup.");
+
+  public static final Setting<Optional<Instant>> RESTORE_AT =
+      GROUP.declare(
+          "cluster.restore-at",
+          ValueTypes.optionalMoment(),
+          "",
+          "Makes `cluster.restore` choose the latest backup that is not after this moment.");
 
   public static final Setting<List<Integer>> LOST =
       GROUP.declare(

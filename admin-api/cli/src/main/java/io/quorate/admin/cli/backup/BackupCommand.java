@@ -1,20 +1,21 @@
 package io.quorate.admin.cli.backup;
 
+import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.quorate.admin.cli.backup.BackupFormat.SavedQueue;
-import io.quorate.admin.cli.backup.BackupFormat.SavedVhost;
 import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.client.AdminException;
 import io.quorate.admin.cli.command.CommandGroup;
 import io.quorate.admin.cli.command.Deletion;
 import io.quorate.admin.cli.command.VhostFilter;
+import io.quorate.admin.cli.text.Durations;
 import io.quorate.admin.cli.text.ProtoJson;
 import io.quorate.admin.cli.text.Table;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
-import java.util.ServiceLoader;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -25,19 +26,31 @@ import picocli.CommandLine.Parameters;
 /** {@code quorate backup …} */
 @Command(
     name = "backup",
-    description = "Queues and virtual hosts of a backup that 'quorate cluster backup' has made.")
+    description = "The backups that 'quorate cluster backup' has made, and what they have.")
 public final class BackupCommand extends CommandGroup {
 
-  private static final String DIRECTORY = "The directory of the backup, on this machine.";
+  @Command(
+      name = "list",
+      description =
+          "List the backups of a place, and the queues of the newest one. It needs no node.")
+  void list(@Mixin BackupChoice choice, @Mixin VhostFilter vhost) {
+    try (BackupFormat.Opened backup = choice.open()) {
+      print(
+          backup.timesAtPlace(),
+          backup.time(),
+          backup.queues().stream()
+              .filter(queue -> vhost.name.isEmpty() || queue.vhost().equals(vhost.name))
+              .toList());
+    } catch (IOException e) {
+      throw choice.unreadable(e);
+    }
+  }
 
-  @Command(name = "list", description = "List the queues of a backup. It needs no node.")
-  void list(
-      @Parameters(paramLabel = "DIR", description = DIRECTORY) Path directory,
-      @Mixin VhostFilter vhost) {
-    List<SavedQueue> queues =
-        read(directory).stream()
-            .filter(queue -> vhost.name.isEmpty() || queue.vhost().equals(vhost.name))
-            .toList();
+  private void print(List<Instant> times, Instant chosen, List<SavedQueue> queues) {
+    Table<Instant> backups =
+        new Table<>(times)
+            .left("BACKUP", Instant::toString)
+            .right("AGE", time -> Durations.text(Duration.between(time, Instant.now())));
     Table<SavedQueue> table =
         new Table<>(queues)
             .left("VHOST", SavedQueue::vhost)
@@ -46,7 +59,32 @@ public final class BackupCommand extends CommandGroup {
             .right("MESSAGES", SavedQueue::messages)
             .right("BYTES", SavedQueue::bytes);
     root.print(
-        table::print, () -> ProtoJson.listOf("queues", queues.stream().map(BackupCommand::json)));
+        out -> {
+          backups.print(out);
+          out.printf("%nThe backup of %s has:%n", chosen);
+          table.print(out);
+        },
+        () -> {
+          JsonObject all = ProtoJson.listOf("queues", queues.stream().map(BackupCommand::json));
+          JsonArray listed = new JsonArray();
+          times.forEach(time -> listed.add(time.toString()));
+          all.add("backups", listed);
+          all.addProperty("time", chosen.toString());
+          return all;
+        });
+  }
+
+  @Command(
+      name = "verify",
+      description =
+          "Read all backups of a place, or the one that --at chooses, and compare each byte with"
+              + " its checksum. It needs no node.")
+  void verify(@Mixin BackupChoice choice) {
+    try {
+      Verdicts.print(root, BackupFormat.load().verify(choice.place, choice.at(), root::printNote));
+    } catch (IOException e) {
+      throw choice.unreadable(e);
+    }
   }
 
   private static JsonObject json(SavedQueue queue) {
@@ -73,7 +111,7 @@ public final class BackupCommand extends CommandGroup {
         "  quorate backup restore /backup/prod --vhost shop"
       })
   void restore(
-      @Parameters(index = "0", paramLabel = "DIR", description = DIRECTORY) Path directory,
+      @Mixin BackupChoice choice,
       @Parameters(
               index = "1",
               arity = "0..1",
@@ -92,27 +130,26 @@ public final class BackupCommand extends CommandGroup {
               defaultValue = "",
               description = TrashCommand.TO)
           String to) {
-    try {
+    if (name == null && (vhost == null || !to.isEmpty())) {
+      throw new ParameterException(
+          spec.subcommands().get("restore"),
+          "expected a QUEUE, or --vhost without --to for a whole virtual host");
+    }
+    String host = Objects.requireNonNullElse(vhost, "/");
+    try (BackupFormat.Opened backup = choice.open();
+        AdminClient client = root.connect()) {
+      if (choice.at() != null) {
+        root.printNote("restoring from the backup of " + backup.time());
+      }
+      BackupRestores restores = new BackupRestores(root, client);
       if (name != null) {
-        SavedQueue queue = find(read(directory), Objects.requireNonNullElse(vhost, "/"), name);
-        try (AdminClient client = root.connect()) {
-          new BackupRestores(root, client).restoreQueue(queue, to);
-        }
-      } else if (vhost != null && to.isEmpty()) {
-        SavedVhost saved =
-            format()
-                .findVhost(directory, vhost)
-                .orElseThrow(() -> missing("vhost '" + vhost + "'"));
-        try (AdminClient client = root.connect()) {
-          new BackupRestores(root, client).restoreVhost(saved);
-        }
+        restores.restoreQueue(find(backup.queues(), host, name), to);
       } else {
-        throw new ParameterException(
-            spec.subcommands().get("restore"),
-            "expected a QUEUE, or --vhost without --to for a whole virtual host");
+        restores.restoreVhost(
+            backup.findVhost(host).orElseThrow(() -> missing("vhost '" + host + "'")));
       }
     } catch (IOException e) {
-      throw unreadable(directory, e);
+      throw choice.unreadable(e);
     }
   }
 
@@ -151,27 +188,5 @@ public final class BackupCommand extends CommandGroup {
           String vhost,
       @Mixin Deletion options) {
     new HoldRelease(root).run(vhost.isEmpty() && !name.isEmpty() ? "/" : vhost, name, options);
-  }
-
-  private static BackupFormat format() {
-    return ServiceLoader.load(BackupFormat.class)
-        .findFirst()
-        .orElseThrow(
-            () -> AdminException.failed("this command needs all jars of the distribution"));
-  }
-
-  private static List<SavedQueue> read(Path directory) {
-    try {
-      return format().list(directory);
-    } catch (IOException e) {
-      throw unreadable(directory, e);
-    }
-  }
-
-  private static AdminException unreadable(Path directory, IOException cause) {
-    return AdminException.failed(
-        "cannot read the backup %s: %s"
-            .formatted(
-                directory, cause.getClass() == IOException.class ? cause.getMessage() : cause));
   }
 }

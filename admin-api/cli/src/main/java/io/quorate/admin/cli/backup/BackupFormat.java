@@ -1,15 +1,19 @@
 package io.quorate.admin.cli.backup;
 
 import com.google.protobuf.ByteString;
+import io.quorate.admin.cli.client.AdminException;
+import io.quorate.admin.v1.BackupResponse;
 import io.quorate.admin.v1.BackupUpload;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.ServiceLoader;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/**
- * Reads the files of a backup. Their formats belong to the node, whose jar provides this service.
- */
+/** Writes and reads backups. Their formats belong to the node, whose jar provides this service. */
 public interface BackupFormat {
 
   /** A queue in a backup. */
@@ -41,9 +45,75 @@ public interface BackupFormat {
    */
   record SavedVhost(BackupUpload definitions, String cluster, List<SavedQueue> queues) {}
 
-  /** Fails with a text for the user if the backup is incomplete or damaged. */
-  List<SavedQueue> list(Path directory) throws IOException;
+  /** One backup, which can be read until it is closed. */
+  interface Opened extends AutoCloseable {
+    Instant time();
 
-  /** As {@link #list}; empty if the backup lacks this virtual host. */
-  Optional<SavedVhost> findVhost(Path directory, String name) throws IOException;
+    /** The times of all backups at its place, the oldest first. */
+    List<Instant> timesAtPlace() throws IOException;
+
+    List<SavedQueue> queues() throws IOException;
+
+    Optional<SavedVhost> findVhost(String name) throws IOException;
+
+    @Override
+    void close();
+  }
+
+  /**
+   * Whether a backup is intact.
+   *
+   * @param problems none if it is
+   */
+  record Verdict(Instant time, List<String> problems) {}
+
+  /**
+   * A backup that is stored.
+   *
+   * @param bytes also those that it shares with earlier backups
+   */
+  record Saved(Instant time, long files, long bytes) {}
+
+  /** Adds one backup to a place, and keeps other runs out until it is closed. */
+  interface Run extends AutoCloseable {
+    /** Returns the holdings for a call whose responses follow. Those of earlier calls end here. */
+    ByteString beginAttempt();
+
+    /** Takes each response but the last. */
+    void write(BackupResponse part) throws IOException;
+
+    Saved commit(BackupResponse last) throws IOException;
+
+    /** Deletes the backups that are older, unless the age is null. Returns their number. */
+    int prune(@Nullable Duration keep) throws IOException;
+
+    @Override
+    void close();
+  }
+
+  static BackupFormat load() {
+    return ServiceLoader.load(BackupFormat.class)
+        .findFirst()
+        .orElseThrow(
+            () -> AdminException.failed("this command needs all jars of the distribution"));
+  }
+
+  /** Opens the latest backup that is not after a time, or the newest one. */
+  Opened open(String place, @Nullable Instant at) throws IOException;
+
+  /**
+   * Reads the backup that {@link #open} chooses for a time, or all backups.
+   *
+   * @param notes gets the progress
+   */
+  List<Verdict> verify(String place, @Nullable Instant at, Consumer<String> notes)
+      throws IOException;
+
+  /**
+   * @param notes gets the progress, and what else an operator should know
+   */
+  Run begin(String place, Consumer<String> notes) throws IOException;
+
+  /** The reason of a failure, for the user. */
+  String explain(IOException failure);
 }

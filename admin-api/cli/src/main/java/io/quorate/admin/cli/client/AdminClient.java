@@ -161,6 +161,11 @@ public final class AdminClient implements AutoCloseable {
     return reply;
   }
 
+  /** Lets the next call begin with the endpoint after the one that replied last. */
+  public void preferNextNode() {
+    preferred = endpoints.get((endpoints.indexOf(preferred) + 1) % endpoints.size());
+  }
+
   /** Whether an earlier attempt of the last call has reached a node, and may have taken effect. */
   public boolean wasRepeated() {
     return wasRepeated;

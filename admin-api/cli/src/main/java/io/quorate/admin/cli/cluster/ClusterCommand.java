@@ -1,13 +1,8 @@
 package io.quorate.admin.cli.cluster;
 
-import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
-import io.grpc.Channel;
-import io.grpc.StatusException;
-import io.grpc.stub.BlockingClientCall;
 import io.quorate.admin.EnumNames;
-import io.quorate.admin.cli.backup.BackupDirectory;
-import io.quorate.admin.cli.backup.BackupRecord;
+import io.quorate.admin.cli.backup.BackupRunCommand;
 import io.quorate.admin.cli.client.AdminClient;
 import io.quorate.admin.cli.client.AdminException;
 import io.quorate.admin.cli.command.CommandGroup;
@@ -15,8 +10,6 @@ import io.quorate.admin.cli.command.PrivateFile;
 import io.quorate.admin.cli.text.Durations;
 import io.quorate.admin.cli.text.Table;
 import io.quorate.admin.cli.text.Words;
-import io.quorate.admin.v1.BackupRequest;
-import io.quorate.admin.v1.BackupResponse;
 import io.quorate.admin.v1.ClusterServiceGrpc;
 import io.quorate.admin.v1.Copy;
 import io.quorate.admin.v1.FoundRequest;
@@ -38,20 +31,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code quorate cluster …} */
 @Command(name = "cluster", description = "Nodes and health of the cluster.")
 public final class ClusterCommand extends CommandGroup {
-
-  /** The node sends something every 5 s. */
-  private static final int BACKUP_STALL_SECONDS = 30;
 
   @Command(
       name = "status",
@@ -257,61 +245,13 @@ public final class ClusterCommand extends CommandGroup {
   @Command(
       name = "backup",
       description = {
-        "Save the whole cluster in a directory on this machine, while it runs: definitions, users"
-            + " and messages.",
-        "A new node founds a cluster from it: quorate-node --cluster-restore DIR"
+        "Save the whole cluster in a directory or a bucket, while it runs: definitions, users and"
+            + " messages. A run copies only what the earlier backups there lack.",
+        "A new node founds a cluster from it: quorate-node --cluster-restore BACKUPS"
       },
       footer = "  quorate cluster backup /backup/monday")
-  void backup(
-      @Parameters(paramLabel = "DIR", description = "A new or an empty directory.")
-          Path directory) {
-    long start = System.nanoTime();
-    try (BackupDirectory target = BackupDirectory.create(directory);
-        AdminClient client = root.connect()) {
-      BlockingClientCall<?, BackupResponse> call = client.stream(ClusterCommand::startBackup);
-      while (!target.isComplete()) {
-        BackupResponse part = call.read(BACKUP_STALL_SECONDS, TimeUnit.SECONDS);
-        if (part == null) {
-          throw AdminException.failed("the backup ended early: expected a manifest; try again");
-        }
-        target.write(part);
-      }
-      BackupRecord.send(root, client);
-      JsonObject summary = new JsonObject();
-      summary.addProperty("directory", directory.toAbsolutePath().toString());
-      summary.addProperty("files", target.files());
-      summary.addProperty("bytes", target.bytes());
-      summary.addProperty("milliseconds", (System.nanoTime() - start) / 1_000_000);
-      root.print(
-          out ->
-              out.printf(
-                  "Saved the cluster in %s: %d files, %.1f MiB, %.1f s%n",
-                  PlainText.printable(directory.toString()),
-                  target.files(),
-                  target.bytes() / (double) (1 << 20),
-                  (System.nanoTime() - start) / 1e9),
-          () -> summary);
-    } catch (StatusException e) {
-      throw AdminException.failed(
-          "the backup failed: "
-              + Objects.requireNonNullElse(
-                  e.getStatus().getDescription(), e.getStatus().getCode().name()));
-    } catch (TimeoutException e) {
-      throw AdminException.failed(
-          "the backup failed: the node sent nothing for %d s".formatted(BACKUP_STALL_SECONDS));
-    } catch (IOException e) {
-      throw AdminException.failed("cannot write the backup: " + e);
-    } catch (InterruptedException e) {
-      throw AdminException.failed("the backup was interrupted");
-    }
-  }
-
-  /** Waits for the first response, so that another node is asked if this one does not serve it. */
-  private static BlockingClientCall<?, BackupResponse> startBackup(Channel channel, long ms) {
-    BlockingClientCall<?, BackupResponse> call =
-        ClusterServiceGrpc.newBlockingV2Stub(channel).backup(BackupRequest.getDefaultInstance());
-    AdminClient.read(call, ms);
-    return call;
+  void backup(@Mixin BackupRunCommand backup) {
+    backup.run(root);
   }
 
   @Command(

@@ -14,6 +14,7 @@ import io.quorate.admin.cli.command.Pair;
 import io.quorate.admin.cli.command.TypedValues;
 import io.quorate.admin.cli.command.VhostFilter;
 import io.quorate.admin.cli.command.VhostOption;
+import io.quorate.admin.cli.text.Durations;
 import io.quorate.admin.cli.text.Words;
 import io.quorate.admin.v1.CancelDelayedMessagesRequest;
 import io.quorate.admin.v1.CancelDelayedMessagesResponse;
@@ -214,14 +215,14 @@ public final class MessageCommand extends CommandGroup {
       @Option(
               names = "--since",
               paramLabel = "TIME",
-              converter = MessageFind.Moments.class,
+              converter = Durations.Moments.class,
               description =
                   "Only messages that were published, or came to the queue, from this time on: an age such as 30m, or a moment such as 2027-01-02T15:04Z.")
           long sinceMs,
       @Option(
               names = "--until",
               paramLabel = "TIME",
-              converter = MessageFind.Moments.class,
+              converter = Durations.Moments.class,
               description = "The end of that period.")
           long untilMs,
       @Option(

@@ -6,15 +6,11 @@ import io.quorate.admin.v1.FindMessagesResponse;
 import io.quorate.raftqueue.system.PlainText;
 import java.io.PrintWriter;
 import java.time.Instant;
-import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeParseException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.TypeConversionException;
 
 /** The options and the output of {@code quorate message find}. */
 final class MessageFind {
@@ -48,22 +44,6 @@ final class MessageFind {
         request.setQueue(queue);
       }
       return request;
-    }
-  }
-
-  /** Reads an age or a moment, as milliseconds since 1970. */
-  static final class Moments implements ITypeConverter<Long> {
-    @Override
-    public Long convert(String text) {
-      try {
-        return text.contains("T")
-            ? OffsetDateTime.parse(text).toInstant().toEpochMilli()
-            : System.currentTimeMillis() - new Durations.Ages().convert(text).toMillis();
-      } catch (DateTimeParseException | TypeConversionException e) {
-        throw new TypeConversionException(
-            "invalid time '%s': expected an age such as 30m, or a moment such as 2027-01-02T15:04Z"
-                .formatted(text));
-      }
     }
   }
 

@@ -4,6 +4,8 @@ import io.quorate.raftqueue.settings.ValueType;
 import io.quorate.raftqueue.settings.ValueTypes;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
@@ -19,6 +21,22 @@ public final class Durations implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
       return parse(ValueTypes.duration(Duration.ofSeconds(1), Duration.ofDays(366)), text);
+    }
+  }
+
+  /** Reads an age or a moment, as milliseconds since 1970. */
+  public static final class Moments implements ITypeConverter<Long> {
+    @Override
+    public Long convert(String text) {
+      try {
+        return text.contains("T")
+            ? OffsetDateTime.parse(text).toInstant().toEpochMilli()
+            : System.currentTimeMillis() - new Ages().convert(text).toMillis();
+      } catch (DateTimeParseException | TypeConversionException e) {
+        throw new TypeConversionException(
+            "invalid time '%s': expected an age such as 30m, or a moment such as 2027-01-02T15:04Z"
+                .formatted(text));
+      }
     }
   }
 

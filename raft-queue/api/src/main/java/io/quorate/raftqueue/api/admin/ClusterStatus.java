@@ -213,8 +213,12 @@ public interface ClusterStatus {
    */
   CompletableFuture<RecoveryOutlook> recover(Set<Integer> accepted);
 
-  /** Begins a backup of all groups. */
-  Backup backup();
+  /**
+   * Begins a backup of all groups.
+   *
+   * @param holdings what a repository has already; empty to get all files whole
+   */
+  Backup backup(ByteString holdings);
 
   /**
    * @param reachable whether a link to it is up (true for this node)

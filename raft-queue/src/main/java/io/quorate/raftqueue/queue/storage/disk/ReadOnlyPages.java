@@ -2,8 +2,6 @@ package io.quorate.raftqueue.queue.storage.disk;
 
 import io.quorate.raftqueue.queue.storage.NoPages;
 import java.io.IOException;
-import java.io.RandomAccessFile;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -12,10 +10,15 @@ public final class ReadOnlyPages extends NoPages {
 
   private record Named(String name) implements PageFile {}
 
-  private final Path directory;
+  /** Reads a whole range of a page file. */
+  public interface Ranges {
+    byte[] read(String file, long offset, int length) throws IOException;
+  }
 
-  public ReadOnlyPages(Path directory) {
-    this.directory = directory;
+  private final Ranges files;
+
+  public ReadOnlyPages(Ranges files) {
+    this.files = files;
   }
 
   @Override
@@ -40,11 +43,8 @@ public final class ReadOnlyPages extends NoPages {
   }
 
   private PageRead read(Extent extent) {
-    try (RandomAccessFile file =
-        new RandomAccessFile(directory.resolve(extent.file().name()).toFile(), "r")) {
-      byte[] bytes = new byte[extent.length()];
-      file.seek(extent.offset());
-      file.readFully(bytes);
+    try {
+      byte[] bytes = files.read(extent.file().name(), extent.offset(), extent.length());
       return new PageRead(PageFormat.decode(bytes), "");
     } catch (IOException e) {
       return new PageRead(null, e.toString());

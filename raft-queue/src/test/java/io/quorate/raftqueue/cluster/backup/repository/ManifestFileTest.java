@@ -1,4 +1,4 @@
-package io.quorate.raftqueue.cluster.backup;
+package io.quorate.raftqueue.cluster.backup.repository;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,16 +10,15 @@ import io.quorate.log.v1.BackupGroup;
 import io.quorate.log.v1.BackupManifest;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.io.IOException;
-import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 /** A damaged manifest is refused, because it could restore a shard without its messages. */
 class ManifestFileTest {
 
-  private static final Path FILE = Path.of("manifest");
+  private static final String FILE = "manifest";
   private static final BackupManifest MANIFEST =
       BackupManifest.newBuilder()
-          .setVersion(ClusterBackup.VERSION)
+          .setVersion(ManifestFile.WHOLE_FILES)
           .setCluster("Zürich")
           .addGroups(group(1, "shard-1/state"))
           .addGroups(group(RaftGroup.CATALOG, "catalog/state"))
@@ -45,10 +44,10 @@ class ManifestFileTest {
   }
 
   @Test
-  void refusesEachFlippedBitOfTheFields() {
+  void refusesEachFlippedBit() {
     String text = ManifestFile.print(MANIFEST);
     byte[] whole = text.getBytes(UTF_8);
-    for (int bit = 8 * text.indexOf('\n'); bit < 8 * whole.length; bit++) {
+    for (int bit = 0; bit < 8 * whole.length; bit++) {
       byte[] damaged = whole.clone();
       damaged[bit / 8] ^= (byte) (1 << (bit % 8));
 
