@@ -12,6 +12,7 @@ import io.quorate.raftqueue.cluster.backup.repository.ManifestFile;
 import io.quorate.raftqueue.cluster.peer.Members;
 import io.quorate.raftqueue.fetch.Fetch;
 import io.quorate.raftqueue.fetch.FetchTarget;
+import io.quorate.raftqueue.fetch.FileSource;
 import io.quorate.raftqueue.fetch.Range;
 import io.quorate.raftqueue.thread.DaemonThreads;
 import java.io.IOException;
@@ -23,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Passes on the files of a backup's snapshots, and then the manifest. A thread of its own fetches
@@ -30,19 +32,33 @@ import java.util.zip.CRC32C;
  */
 final class BackupSender implements Backup {
 
+  /** The files of one snapshot. */
+  interface Source extends FileSource {
+    int node();
+
+    List<SnapshotFile> files();
+
+    /** A node checks a file when it is first read, and nobody reads one that is cut to nothing. */
+    void checkEmpty(String file);
+  }
+
   /**
    * The snapshot of one group.
    *
    * @param header its entry in the manifest, without files
    * @param release frees the disk of its node
    */
-  record Group(BackupGroup header, SnapshotSource source, Runnable release) {}
+  record Group(BackupGroup header, Source source, Runnable release) {}
 
   private final BackupManifest.Builder manifest;
   private final List<Group> groups;
   private final Fetch fetch = new Fetch(() -> {});
   private final BlockingQueue<CompletableFuture<Part>> wanted = new LinkedBlockingQueue<>(1);
   private final CompletableFuture<Part> failed = new CompletableFuture<>();
+
+  /** What the caller waits for. Only the thread uses it. */
+  private @Nullable CompletableFuture<Part> due;
+
   private final Thread thread = DaemonThreads.of(this::run, "backup-sender");
 
   /**
@@ -64,7 +80,7 @@ final class BackupSender implements Backup {
   @Override
   public CompletableFuture<Part> next() {
     CompletableFuture<Part> next = new CompletableFuture<>();
-    wanted.add(next);
+    wanted.offer(next); // it is full only after a failure
     return failed.isDone() ? failed : next;
   }
 
@@ -88,14 +104,18 @@ final class BackupSender implements Backup {
 
   private void fail(RuntimeException failure) {
     failed.completeExceptionally(failure);
+    if (due != null) {
+      due.completeExceptionally(failure);
+    }
     wanted.forEach(next -> next.completeExceptionally(failure));
   }
 
   private void send(Group group) throws InterruptedIOException {
-    SnapshotSource source = group.source();
+    Source source = group.source();
     BackupGroup.Builder saved = group.header().toBuilder();
     try {
       for (SnapshotFile file : source.files()) {
+        awaitCaller();
         if (file.getSize() == 0) {
           source.checkEmpty(file.getName());
         }
@@ -112,8 +132,17 @@ final class BackupSender implements Backup {
   }
 
   private void hand(Part part) throws InterruptedIOException {
+    awaitCaller().complete(part);
+    due = null;
+  }
+
+  /** No file is begun ahead of a caller that may never ask for it. */
+  private CompletableFuture<Part> awaitCaller() throws InterruptedIOException {
     try {
-      wanted.take().complete(part);
+      if (due == null) {
+        due = wanted.take();
+      }
+      return due;
     } catch (InterruptedException e) {
       throw new InterruptedIOException();
     }

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.quorate.link.v1.SnapshotFile;
 import io.quorate.link.v1.SnapshotReply;
 import io.quorate.raftqueue.cluster.peer.NodeRpc;
-import io.quorate.raftqueue.fetch.FileSource;
 import io.quorate.raftqueue.fetch.Range;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -15,7 +14,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /** The files of one snapshot for a backup, on this node or on another one. */
-final class SnapshotSource implements FileSource {
+final class SnapshotSource implements BackupSender.Source {
 
   /** A snapshot ends with its node's process or link, so a second attempt would fail too. */
   private static final Limits LIMITS =
@@ -39,11 +38,13 @@ final class SnapshotSource implements FileSource {
     }
   }
 
-  int node() {
+  @Override
+  public int node() {
     return node;
   }
 
-  List<SnapshotFile> files() {
+  @Override
+  public List<SnapshotFile> files() {
     return snapshot.getFilesList();
   }
 
@@ -67,10 +68,8 @@ final class SnapshotSource implements FileSource {
                     .asReadOnlyByteBuffer());
   }
 
-  /**
-   * A node checks a file when it is first read, and nobody reads one that has been cut to nothing.
-   */
-  void checkEmpty(String file) {
+  @Override
+  public void checkEmpty(String file) {
     read(file, 0).join();
   }
 
