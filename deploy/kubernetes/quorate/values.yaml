@@ -35,6 +35,29 @@ extraVolumeMounts: []
 # The directory of a backup in such a volume. The first pod founds the cluster from it, so founders must be 1.
 restore: ""
 
+# A CronJob that backs up the cluster, see docs/backups.md.
+backup:
+  enabled: false
+  schedule: "0 2 * * *"
+  keep: 7d
+  # s3://bucket/prod, or a directory in the volume. Empty: /backup/RELEASE.
+  place: ""
+  # A PersistentVolumeClaim, which is mounted at /backup.
+  volumeClaim: ""
+  # A Secret with the username and the password of a user with the tag administrator. Required.
+  loginSecret: ""
+  # A Secret with variables for S3, such as AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION. Without it, the serviceAccount needs a role.
+  envSecret: ""
+  # With tlsSecret: an address that the certificate names (empty: RELEASE-admin:7671), and a Secret with ca.crt (empty: the image's authorities).
+  endpoint: ""
+  caSecret: ""
+  resources:
+    requests:
+      cpu: 250m
+      memory: 512Mi
+    limits:
+      memory: 512Mi
+
 # Leaves the user and the group of the pods to the platform, as OpenShift demands. Otherwise both are 10001.
 platformChoosesUser: false
 

@@ -14,3 +14,20 @@ The labels and annotations of an object. The arguments are the chart's context, 
 
 {{- /* The environment variable of a setting. */}}
 {{- define "quorate.variable" }}QUORATE_{{ . | upper | replace "." "_" | replace "-" "_" }}{{ end }}
+
+{{- /* The name of the pods' account; empty for the default one. */}}
+{{- define "quorate.account" }}
+{{- (.Values.serviceAccount).name | default (ternary .Release.Name "" (not (empty (.Values.serviceAccount).create))) }}
+{{- end }}
+
+{{- define "quorate.podSecurity" -}}
+runAsNonRoot: true
+{{- if not .Values.platformChoosesUser }}
+runAsUser: 10001
+runAsGroup: 10001
+fsGroup: 10001
+{{- end }}
+fsGroupChangePolicy: OnRootMismatch
+seccompProfile:
+  type: RuntimeDefault
+{{- end }}

@@ -69,9 +69,8 @@ metadata:
 stringData:
   cluster.pem: {{ .Values.clusterKey | quote }}
 {{- end }}
-{{- $account := (.Values.serviceAccount).name }}
+{{- $account := include "quorate.account" . }}
 {{- if (.Values.serviceAccount).create }}
-{{- $account = $account | default $name }}
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -116,16 +115,7 @@ spec:
       enableServiceLinks: false
       # The last minute is for stop.timeout, and the rest for preStop. A pod that nobody needs stops at once.
       terminationGracePeriodSeconds: {{ add $longestWait 60 }}
-      securityContext:
-        runAsNonRoot: true
-        {{- if not .Values.platformChoosesUser }}
-        runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        {{- end }}
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
+      securityContext: {{- include "quorate.podSecurity" . | nindent 8 }}
       topologySpreadConstraints:
         {{- with .Values.topologySpreadConstraints }}
         {{- toYaml . | nindent 8 }}

@@ -7,6 +7,7 @@ import com.google.gson.JsonObject;
 import com.sun.net.httpserver.HttpServer;
 import io.kubernetes.client.openapi.JSON;
 import io.kubernetes.client.openapi.models.V1ConfigMap;
+import io.kubernetes.client.openapi.models.V1CronJob;
 import io.kubernetes.client.openapi.models.V1Ingress;
 import io.kubernetes.client.openapi.models.V1PodDisruptionBudget;
 import io.kubernetes.client.openapi.models.V1Secret;
@@ -58,6 +59,8 @@ class KubernetesIT {
           + "extraVolumes[0].persistentVolumeClaim.claimName=backup,"
           + "extraVolumeMounts[0].name=backup,extraVolumeMounts[0].mountPath=/backup";
 
+  private static final String BACKUP = "backup.enabled=true,backup.loginSecret=admin";
+
   private static final String PLATFORM =
       "nodeSelector.disk=ssd,tolerations[0].key=broker,priorityClassName=high,"
           + "affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].topologyKey=rack,"
@@ -71,6 +74,8 @@ class KubernetesIT {
       Map.of(
           "ConfigMap",
           V1ConfigMap.class,
+          "CronJob",
+          V1CronJob.class,
           "PodDisruptionBudget",
           V1PodDisruptionBudget.class,
           "Ingress",
@@ -98,6 +103,11 @@ class KubernetesIT {
         "image=quorate:test,clusterKey=pem,tlsSecret=tls,definitionsSecret=definitions,storage.className=fast,storage.size=1Ti",
         REQUIRED + "," + RESTORE,
         REQUIRED + "," + PLATFORM,
+        REQUIRED + "," + PLATFORM + "," + BACKUP + ",backup.volumeClaim=saved",
+        REQUIRED
+            + ","
+            + BACKUP
+            + ",backup.place=s3://b/p,backup.envSecret=s3,tlsSecret=tls,backup.caSecret=tls",
         REQUIRED + ",replicas=1,founders=1,imagePullSecrets[0].name=registry",
         REQUIRED + ",replicas=5,lostVolumes={1},settings.amqp\\.max-connections=1000000",
       })
@@ -153,6 +163,29 @@ class KubernetesIT {
   }
 
   @Test
+  void aNightlyBackupLogsInAndIsNoNodeForTheServices() {
+    String values =
+        ",backup.place=s3://bucket/prod,backup.envSecret=s3,tlsSecret=tls,serviceAccount.create=true";
+    Map<String, JsonObject> manifests = render(REQUIRED + "," + BACKUP + values);
+    JsonObject job = manifests.get("CronJob/quorate-backup").getAsJsonObject("spec");
+
+    assertThat(plain(job))
+        .contains("schedule:0 2 * * *", "concurrencyPolicy:Forbid", "serviceAccountName:quorate")
+        .contains("args:[cluster,backup,s3://bucket/prod,--keep,7d]", "secretRef:{name:s3}")
+        .contains("QUORATE_ADMIN,value:quorate-admin:7671", "QUORATE_CA,value:system")
+        .contains("QUORATE_PASSWORD,valueFrom:{secretKeyRef:{name:admin,key:password}}")
+        .containsOnlyOnce("app.kubernetes.io/name:")
+        .contains("app.kubernetes.io/name:quorate-backup");
+    assertThat(
+            plain(
+                render(REQUIRED + "," + BACKUP + ",backup.volumeClaim=saved")
+                    .get("CronJob/quorate-backup")))
+        .contains("backup,/backup/quorate,", "mountPath:/backup", "claimName:saved")
+        .doesNotContain("QUORATE_CA");
+    assertThat(render(REQUIRED)).doesNotContainKey("CronJob/quorate-backup");
+  }
+
+  @Test
   void aNewClusterKeyRestartsThePods() {
     assertThat(podTemplate(render("image=a,clusterKey=old")))
         .isNotEqualTo(podTemplate(render("image=a,clusterKey=new")));
@@ -197,7 +230,7 @@ class KubernetesIT {
     String missing =
         ",service=null,serviceAccount=null,ingress=null,serviceMonitor=null,prometheusRule=null,"
             + "labels=null,annotations=null,podLabels=null,podAnnotations=null,secretSettings=null,"
-            + "terminationGracePeriodSeconds=null";
+            + "terminationGracePeriodSeconds=null,backup=null";
     assertThat(render(REQUIRED + missing)).isEqualTo(render(REQUIRED));
   }
 
@@ -391,6 +424,12 @@ class KubernetesIT {
         "image=a,clusterKeySecret=key,clusterKey=pem|clusterKey, clusterKeySecret: expected one",
         REQUIRED + ",replicas=1|a majority of its 3 founders: expected founders=1",
         REQUIRED + ",restore=/backup|which the others join: expected founders=1",
+        REQUIRED + ",backup.enabled=true|backup.loginSecret: expected",
+        REQUIRED + "," + BACKUP + "|a pod's own files end with it",
+        REQUIRED
+            + ","
+            + BACKUP
+            + ",backup.volumeClaim=a,backup.place=/tmp/b|or a directory in /backup",
         REQUIRED + ",ingress.enabled=true|ingress.host: expected",
         REQUIRED + ",extraEnv[0].name=QUORATE_DATA_DIR|QUORATE_DATA_DIR is set by the chart",
         REQUIRED + "," + PLATFORM + ",settings.default\\.password=a|is in settings too",
