@@ -1,47 +1,40 @@
 package io.quorate.raftqueue.cluster.copy;
 
-import com.google.protobuf.ByteString;
-import io.quorate.link.v1.CopyRead;
 import io.quorate.link.v1.CopyReply;
 import io.quorate.link.v1.CopyRequest;
 import io.quorate.link.v1.SegmentList;
+import io.quorate.link.v1.SnapshotToCopy;
 import io.quorate.raftqueue.cluster.stream.PacedCopy;
+import io.quorate.raftqueue.fetch.Digest;
+import io.quorate.raftqueue.fetch.Fetch;
+import io.quorate.raftqueue.fetch.FileTarget;
+import io.quorate.raftqueue.fetch.Range;
 import io.quorate.raftqueue.queue.storage.disk.SnapshotComposer;
-import io.quorate.raftqueue.queue.storage.disk.SnapshotComposer.Range;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
-import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * One attempt of a follower to copy a snapshot: its reads from the leader, and its progress. One
  * thread works on it, and any thread reports to the leader.
  */
-final class CopyJob extends PacedCopy implements SnapshotComposer.Source {
-  private static final int READS_IN_FLIGHT = 4;
-
+final class CopyJob extends PacedCopy implements SnapshotComposer.Source, Fetch.Owner {
   final int leader;
   final CopyRequest request;
 
   private final ReplicaCopies.Parts node;
-  private final AtomicLong copiedBytes = new AtomicLong();
-  private final AtomicLong totalBytes = new AtomicLong();
+  private final Fetch fetch = new Fetch(this);
+  private final List<LeaderFiles> sources;
   private volatile CopyReply segments = CopyReply.getDefaultInstance();
 
   CopyJob(ReplicaCopies.Parts node, int leader, CopyRequest request) {
     this.node = node;
     this.leader = leader;
     this.request = request;
-    totalBytes.set(request.getSnapshot().getBytes());
+    this.sources = List.of(new LeaderFiles(node.rpc(), leader, request));
+    fetch.expect(request.getSnapshot().getBytes());
   }
 
   @Override
@@ -52,15 +45,15 @@ final class CopyJob extends PacedCopy implements SnapshotComposer.Source {
   }
 
   long copiedBytes() {
-    return copiedBytes.get() + segments.getCopiedBytes();
+    return fetch.copiedBytes() + segments.getCopiedBytes();
   }
 
   long remainingBytes() {
-    return totalBytes.get() + segments.getTotalBytes() - copiedBytes();
+    return fetch.totalBytes() + segments.getTotalBytes() - copiedBytes();
   }
 
   void expect(long bytes) {
-    totalBytes.addAndGet(bytes);
+    fetch.expect(bytes);
   }
 
   boolean isWanted() {
@@ -96,53 +89,32 @@ final class CopyJob extends PacedCopy implements SnapshotComposer.Source {
     }
   }
 
-  @Override
-  public void fetch(List<Range> ranges, Path target) throws IOException {
-    Iterator<CopyRead.Builder> reads = split(ranges).iterator();
-    Deque<CompletableFuture<ByteString>> inFlight = new ArrayDeque<>();
-    try (FileChannel file =
-        FileChannel.open(target, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-      long forced = 0;
-      while (reads.hasNext() || !inFlight.isEmpty()) {
-        requireRoom();
-        while (reads.hasNext() && inFlight.size() < READS_IN_FLIGHT) {
-          inFlight.add(node.rpc().readCopy(leader, reads.next()));
-        }
-        ByteBuffer data = await(inFlight.remove()).asReadOnlyByteBuffer();
-        pace(data.remaining(), node.streams().copyRate());
-        while (data.hasRemaining()) {
-          copiedBytes.addAndGet(file.write(data));
-        }
-        if (file.position() - forced >= FORCE_BYTES) {
-          file.force(false);
-          forced = file.position();
-        }
-      }
-      file.force(true);
+  void fetchSnapshot(Path file) throws IOException {
+    SnapshotToCopy wanted = request.getSnapshot();
+    Range all = new Range(LeaderFiles.SNAPSHOT, 0, wanted.getBytes());
+    try (FileTarget target = new FileTarget(file)) {
+      fetch.copy(sources, List.of(all), Digest.md5(wanted.getMd5()), target);
     }
   }
 
-  private List<CopyRead.Builder> split(List<Range> ranges) {
-    List<CopyRead.Builder> reads = new ArrayList<>();
-    int room = 0;
-    for (Range range : ranges) {
-      for (long at = 0; at < range.length(); ) {
-        if (room == 0) {
-          reads.add(CopyRead.newBuilder().setShard(request.getShard()).setCopy(request.getCopy()));
-          room = CopySource.MAX_READ_BYTES;
-        }
-        int length = (int) Math.min(room, range.length() - at);
-        reads
-            .get(reads.size() - 1)
-            .addRangesBuilder()
-            .setFile(range.file())
-            .setOffset(range.offset() + at)
-            .setLength(length);
-        at += length;
-        room -= length;
-      }
+  @Override
+  public void fetch(List<Range> ranges, Path file) throws IOException {
+    try (FileTarget target = new FileTarget(file)) {
+      fetch.copy(sources, ranges, target);
     }
-    return reads;
+  }
+
+  @Override
+  public void requireWanted() throws IOException {
+    if (!isWanted()) {
+      throw new IOException("the leader has given up the copy");
+    }
+    requireRoom();
+  }
+
+  @Override
+  public long bytesPerSecond() {
+    return isUrgent() ? Fetch.UNLIMITED : node.streams().copyRate();
   }
 
   private void requireRoom() throws IOException {

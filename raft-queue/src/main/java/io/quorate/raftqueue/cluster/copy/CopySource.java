@@ -83,7 +83,7 @@ final class CopySource implements SnapshotPrelude {
   }
 
   private Path path(String name) throws IOException {
-    if (name.isEmpty()) {
+    if (name.equals(LeaderFiles.SNAPSHOT)) {
       return snapshot.file();
     }
     if (!name.matches("\\d+\\.page")) {

@@ -12,21 +12,18 @@ import io.quorate.raftqueue.queue.storage.KeptMessages;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.disk.FetchedPages;
 import io.quorate.raftqueue.queue.storage.disk.SnapshotComposer;
-import io.quorate.raftqueue.queue.storage.disk.SnapshotComposer.Range;
 import io.quorate.raftqueue.raft.CopySpace;
 import io.quorate.raftqueue.raft.RaftGroup;
 import io.quorate.raftqueue.shard.ReplicaStreams;
 import io.quorate.raftqueue.shard.ShardReplica;
 import io.quorate.raftqueue.shard.ShardSnapshot;
 import io.quorate.raftqueue.system.DurableFiles;
-import io.quorate.raftqueue.system.FileDigests;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -176,10 +173,7 @@ final class ReplicaCopier {
       hasMore = reclaim.runRound(replica, needsRoom) && needsRoom;
     }
     Path original = Files.createDirectory(directory).resolve("leader");
-    current.fetch(List.of(new Range("", 0, wanted.getBytes())), original);
-    if (!HexFormat.of().formatHex(FileDigests.md5(original)).equals(wanted.getMd5())) {
-      throw new IOException("the leader's snapshot has a wrong digest");
-    }
+    current.fetchSnapshot(original);
     SnapshotComposer composer =
         new SnapshotComposer(
             original, wanted.getIndex(), kept(contents), new FetchedPages(space.lasting()));

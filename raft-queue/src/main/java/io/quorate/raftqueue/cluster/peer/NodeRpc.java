@@ -27,6 +27,7 @@ import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.link.PeerLink;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -54,6 +55,7 @@ public final class NodeRpc {
   private static final long TRANSFER_TIMEOUT_MS = 10_000;
   private static final long QUARANTINE_TIMEOUT_MS = 4_000;
   private static final long READ_TIMEOUT_MS = 60_000;
+  public static final Duration READ_TIMEOUT = Duration.ofMillis(READ_TIMEOUT_MS);
   public static final long SNAPSHOT_TIMEOUT_MS = 120_000;
 
   private record Request(int other, CompletableFuture<FromNode> reply) {

@@ -16,6 +16,7 @@ import io.quorate.raftqueue.cluster.config.ClusterSettings;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
 import io.quorate.raftqueue.cluster.peer.Members;
 import io.quorate.raftqueue.cluster.peer.NodeRpc;
+import io.quorate.raftqueue.fetch.Fetch;
 import io.quorate.raftqueue.link.InboundLink;
 import io.quorate.raftqueue.queue.leader.context.QueueDefinitions;
 import io.quorate.raftqueue.queue.storage.PagingSettings;
@@ -287,7 +288,9 @@ public final class StreamReplicas implements AutoCloseable {
   /** Says for another node why its request has failed. */
   public static String reason(Throwable failure) {
     Throwable cause = RefusedException.cause(failure);
-    return cause.getClass() == IOException.class ? "" + cause.getMessage() : cause.toString();
+    boolean isExplained =
+        cause.getClass() == IOException.class || cause instanceof Fetch.UnavailableException;
+    return isExplained ? "" + cause.getMessage() : cause.toString();
   }
 
   // ---- figures

@@ -5,6 +5,7 @@ import io.quorate.log.v1.ChunkRecord;
 import io.quorate.log.v1.PageFileRecord;
 import io.quorate.log.v1.PageLocation;
 import io.quorate.log.v1.SnapshotRecord;
+import io.quorate.raftqueue.fetch.Range;
 import io.quorate.raftqueue.queue.storage.KeptMessages;
 import io.quorate.raftqueue.queue.storage.Places;
 import io.quorate.raftqueue.queue.storage.SnapshotWriter;
@@ -34,9 +35,6 @@ import java.util.function.Function;
  * the records with other messages are fetched. For one thread, and for one snapshot.
  */
 public final class SnapshotComposer {
-  /** A part of one of the leader's page files. */
-  public record Range(String file, long offset, long length) {}
-
   /** The leader's page files. */
   @FunctionalInterface
   public interface Source {

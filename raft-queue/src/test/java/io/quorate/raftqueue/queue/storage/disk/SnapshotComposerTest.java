@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.quorate.raftqueue.fetch.Range;
 import io.quorate.raftqueue.queue.storage.KeptMessages;
-import io.quorate.raftqueue.queue.storage.disk.SnapshotComposer.Range;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
