@@ -18,6 +18,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.quorate.amqp.protocol.MethodCodec;
 import io.quorate.bridge.remote.SourceKeeper;
+import io.quorate.link.v1.BlocksQuery;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.MqttBinding;
@@ -313,6 +314,31 @@ class ModuleDirectionTest {
                       call.getTargetOwner().isAssignableTo(FileSource.class)
                           && call.getName().equals("read")))
           .because("one class paces, verifies, forces, resumes and changes the source");
+
+  @ArchTest
+  static final ArchRule onlyASourceAsksAnotherNodeForRanges =
+      noClasses()
+          .that()
+          .areNotAssignableTo(FileSource.class)
+          .should()
+          .accessTargetWhere(
+              DescribedPredicate.describe(
+                  "asks for the bytes of a file",
+                  call ->
+                      named("NodeRpc").test(call.getTargetOwner())
+                          && call.getName().equals("readCopy")))
+          .because("only a fetch reads a source");
+
+  @ArchTest
+  static final ArchRule onlyASourceAsksAnotherNodeForTheBlocksOfAFile =
+      noClasses()
+          // ReplicaReads answers such a query, and StreamReplicas puts it to its own node.
+          .that(not(named("ReplicaReads", "StreamReplicas")))
+          .and()
+          .areNotAssignableTo(FileSource.class)
+          .should()
+          .accessField(BlocksQuery.Purpose.class, "COPY")
+          .because("only a fetch reads a source");
 
   /** A node serves only from one level on, so no queue, frontend or bridge has older branches. */
   @ArchTest

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.quorate.link.v1.CopyRequest;
+import io.quorate.link.v1.SegmentList;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogResult;
@@ -21,7 +23,10 @@ import io.quorate.raftqueue.api.stream.StreamFilter;
 import io.quorate.raftqueue.api.stream.StreamRead;
 import io.quorate.raftqueue.api.trash.Trash;
 import io.quorate.raftqueue.api.trash.TrashEntry;
+import io.quorate.raftqueue.cluster.stream.ShardStreams;
+import io.quorate.raftqueue.cluster.stream.StreamReplicas;
 import io.quorate.raftqueue.raft.RaftGroup;
+import io.quorate.raftqueue.shard.ShardReplica;
 import io.quorate.raftqueue.system.DurableFiles;
 import io.quorate.raftqueue.system.FreePort;
 import java.io.IOException;
@@ -36,6 +41,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -336,6 +342,26 @@ class StreamFilesTest {
     cluster.stop(other);
     assertHasAll(3, firstOffset(kept));
     assertThat(cluster.counter(3, "quorate.segments.damages")).isZero();
+  }
+
+  /** A leader asks in this way if its snapshot is of a level below 4. */
+  @Test
+  void aFollowerCopiesAListOfSegmentsThatComesWithoutASnapshot() throws Exception {
+    start(nodes(3));
+    publish(1, 10, LARGE);
+    awaitWritten(1, 1);
+    awaitWritten(3, 1);
+    Files.delete(segments(3).get(0));
+    ShardReplica own = Objects.requireNonNull(cluster.member(1).shards().replicas().get(0));
+    SegmentList list = own.ask(ShardStreams::list).get(60, SECONDS);
+    StreamReplicas follower = cluster.member(3).shards().streams();
+    CopyRequest next = CopyRequest.newBuilder().setShard(0).setCopy(7).build();
+
+    SegmentList later = list.toBuilder().setIndex(list.getIndex() + 1_000).build();
+    follower.copy(next.toBuilder().setList(later).build()).get(60, SECONDS);
+    await(() -> follower.copy(next).join().getIsDone());
+
+    assertThat(segments(3).get(0)).hasSameBinaryContentAs(segments(1).get(0));
   }
 
   @Test

@@ -7,7 +7,12 @@ import io.quorate.link.v1.SnapshotToCopy;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.cluster.peer.LeaderDirectory;
+import io.quorate.raftqueue.cluster.stream.CopyJob;
 import io.quorate.raftqueue.cluster.stream.ShardStreams;
+import io.quorate.raftqueue.fetch.Digest;
+import io.quorate.raftqueue.fetch.Fetch;
+import io.quorate.raftqueue.fetch.FileTarget;
+import io.quorate.raftqueue.fetch.Range;
 import io.quorate.raftqueue.queue.storage.KeptMessages;
 import io.quorate.raftqueue.queue.storage.Pages;
 import io.quorate.raftqueue.queue.storage.disk.FetchedPages;
@@ -119,10 +124,15 @@ final class ReplicaCopier {
 
   synchronized CompletableFuture<CopyReply.Builder> onRequest(int leader, CopyRequest request) {
     CopyJob current = job;
-    if (current == null || current.request.getCopy() != request.getCopy()) {
+    if (current == null || current.id() != request.getCopy()) {
       cancel();
-      CopyJob begun = new CopyJob(node, leader, request);
-      workers.execute(() -> run(begun));
+      CopyJob begun =
+          new CopyJob(
+              request.getCopy(),
+              node.streams()::copyRate,
+              () -> node.disk().measureRoomForCopies() > 0);
+      begun.fetch().expect(request.getSnapshot().getBytes());
+      workers.execute(() -> run(begun, new LeaderFiles(node.rpc(), leader, request)));
       current = begun;
       job = begun;
     }
@@ -136,7 +146,7 @@ final class ReplicaCopier {
     }
   }
 
-  private void run(CopyJob begun) {
+  private void run(CopyJob begun, LeaderFiles leader) {
     working.lock();
     try {
       RaftGroup group = node.groups().get(replica.shard());
@@ -144,7 +154,7 @@ final class ReplicaCopier {
       if (group == null || space == null || group.standing() == RaftGroup.Standing.SITS_OUT) {
         throw new IOException("its replica has not started, or sits out");
       }
-      copy(begun, space);
+      copy(begun, leader, space);
       begun.done.complete(null);
     } catch (IOException | RuntimeException e) {
       if (RefusedException.cause(e) instanceof Pages.NotForcedException notForced) {
@@ -156,9 +166,9 @@ final class ReplicaCopier {
     }
   }
 
-  private void copy(CopyJob current, CopySpace space) throws IOException {
-    SnapshotToCopy wanted = current.request.getSnapshot();
-    ContentsReply contents = current.await(node.rpc().contents(current.leader, replica.shard()));
+  private void copy(CopyJob current, LeaderFiles leader, CopySpace space) throws IOException {
+    SnapshotToCopy wanted = leader.request().getSnapshot();
+    ContentsReply contents = current.await(node.rpc().contents(leader.node(), replica.shard()));
     if (contents.getSegments().getIndex() < wanted.getIndex()) {
       throw new IOException("the leader has not read its snapshot yet");
     }
@@ -173,20 +183,29 @@ final class ReplicaCopier {
       hasMore = reclaim.runRound(replica, needsRoom) && needsRoom;
     }
     Path original = Files.createDirectory(directory).resolve("leader");
-    current.fetchSnapshot(original);
+    Fetch fetch = current.fetch();
+    try (FileTarget target = new FileTarget(original)) {
+      Range all = new Range(LeaderFiles.SNAPSHOT, 0, wanted.getBytes());
+      fetch.copy(List.of(leader), List.of(all), Digest.md5(wanted.getMd5()), target);
+    }
     SnapshotComposer composer =
         new SnapshotComposer(
             original, wanted.getIndex(), kept(contents), new FetchedPages(space.lasting()));
     addOwn(composer, directory);
     long lackingBytes = composer.plan();
-    current.expect(lackingBytes);
+    fetch.expect(lackingBytes);
     LOG.info(
         "shard {}: fetches {} bytes of messages from node {}",
         replica.shard(),
         lackingBytes,
-        current.leader);
-    current.copySegments(contents.getSegments());
-    composer.fetch(current);
+        leader.node());
+    node.streams().copySegments(replica.shard(), current, contents.getSegments());
+    composer.fetch(
+        (ranges, page) -> {
+          try (FileTarget target = new FileTarget(page)) {
+            fetch.copy(List.of(leader), ranges, target);
+          }
+        });
     Path file = directory.resolve("snapshot");
     Path attachments = directory.resolve("files");
     ownFiles = composer.write(file, attachments);
@@ -196,8 +215,8 @@ final class ReplicaCopier {
     LOG.info(
         "shard {}: has fetched {} bytes from node {} for the snapshot of entry {}",
         replica.shard(),
-        current.copiedBytes(),
-        current.leader,
+        fetch.copiedBytes(),
+        leader.node(),
         wanted.getIndex());
   }
 

@@ -1,18 +1,17 @@
 package io.quorate.raftqueue.cluster.stream;
 
-import io.quorate.link.v1.BlocksQuery.Purpose;
 import io.quorate.link.v1.CopyReply;
 import io.quorate.link.v1.CopyRequest;
-import io.quorate.raftqueue.api.failure.RefusedException;
-import io.quorate.raftqueue.api.stream.Block;
-import io.quorate.raftqueue.api.stream.StreamCursor;
-import io.quorate.raftqueue.api.stream.StreamFilter;
-import io.quorate.raftqueue.api.stream.StreamRead;
+import io.quorate.link.v1.SegmentList;
+import io.quorate.raftqueue.cluster.stream.SegmentSource.Listed;
+import io.quorate.raftqueue.fetch.Fetch;
+import io.quorate.raftqueue.fetch.FileSource;
+import io.quorate.raftqueue.fetch.Range;
 import io.quorate.raftqueue.shard.ReplicaStreams.Applied;
 import io.quorate.raftqueue.stream.Segment;
+import io.quorate.raftqueue.stream.disk.DiskSegments;
 import io.quorate.raftqueue.stream.disk.SegmentFile;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +21,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,23 +40,6 @@ final class SegmentCopier {
 
   private record Name(long streamId, long segment) {}
 
-  /** The work for one list of a leader, or one round of repairs. */
-  private static final class Job extends PacedCopy {
-    final long id;
-    volatile boolean isEnded;
-    volatile long totalBytes;
-    volatile long doneBytes;
-
-    Job(long id) {
-      this.id = id;
-    }
-
-    @Override
-    protected CopyReply.Builder progress() {
-      return CopyReply.newBuilder().setCopiedBytes(doneBytes).setTotalBytes(totalBytes);
-    }
-  }
-
   private final ShardStreams shard;
   private final StreamReplicas node;
 
@@ -66,7 +50,11 @@ final class SegmentCopier {
   private final Set<Name> reported = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean isRepairing = new AtomicBoolean();
   private final Object working = new Object();
-  private volatile @Nullable Job copy;
+  private final AtomicReference<@Nullable CopyJob> latest = new AtomicReference<>();
+
+  /** The copies that may still write; one that is cancelled counts until its thread has ended. */
+  private final AtomicInteger runningCopies = new AtomicInteger();
+
   private volatile boolean awaitsSnapshot;
   private volatile long repairNanos = System.nanoTime();
 
@@ -83,8 +71,7 @@ final class SegmentCopier {
    * deleted, and nothing is known about them any more. On the event loop.
    */
   boolean settle(Applied applied) {
-    Job current = copy;
-    if (applied.index() < listIndex || (current != null && !current.done.isDone())) {
+    if (applied.index() < listIndex || runningCopies.get() > 0) {
       return false;
     }
     known.clear();
@@ -103,38 +90,58 @@ final class SegmentCopier {
 
   // ---- before a snapshot
 
+  /** Serves a leader whose snapshot is too old to be copied, and which sends it afterwards. */
   CompletableFuture<CopyReply.Builder> onRequest(CopyRequest request) {
-    Job job = request.hasList() ? begin(request) : copy;
-    if (job == null || job.id != request.getCopy()) {
+    CopyJob job = request.hasList() ? begin(request) : latest.get();
+    if (job == null || job.id() != request.getCopy()) {
       return CompletableFuture.failedFuture(new IOException("the node has no such copy"));
     }
     return job.report(request.getIsUrgent());
   }
 
-  void endCopy() {
-    Job current = copy;
-    if (current != null) {
-      current.isEnded = true;
-    }
-  }
-
-  private Job begin(CopyRequest request) {
-    Job job = new Job(request.getCopy());
-    copy = job;
-    long index = request.getList().getIndex();
-    Map<Long, List<Segment>> list = StreamMessages.decode(request.getList());
-    shard
-        .ask(applied -> prepare(applied, index, list))
-        .thenAcceptAsync(wanted -> copy(job, index, wanted), node.workers())
-        .whenComplete(
-            (done, failure) -> {
-              if (failure == null) {
+  private CopyJob begin(CopyRequest request) {
+    CopyJob job = new CopyJob(request.getCopy(), node::copyRate, () -> true);
+    replaceLatest(job);
+    node.workers()
+        .execute(
+            () -> {
+              try {
+                run(job, request.getList());
                 job.done.complete(null);
-              } else {
-                job.done.completeExceptionally(failure);
+              } catch (IOException | RuntimeException e) {
+                job.done.completeExceptionally(e);
               }
             });
     return job;
+  }
+
+  /** Makes the files have the segments of a list, and forces them. Blocks. */
+  void copy(CopyJob job, SegmentList list) throws IOException {
+    replaceLatest(job);
+    run(job, list);
+  }
+
+  private void replaceLatest(CopyJob job) {
+    CopyJob earlier = latest.getAndSet(job);
+    if (earlier != null) {
+      earlier.cancel();
+    }
+  }
+
+  private void run(CopyJob job, SegmentList list) throws IOException {
+    long index = list.getIndex();
+    Map<Long, List<Segment>> all = StreamMessages.decode(list);
+    runningCopies.incrementAndGet();
+    try {
+      Map<Long, List<Segment>> wanted = job.await(shard.ask(now -> prepare(now, index, all)));
+      synchronized (working) {
+        shard.files().flush();
+        copyLacking(job, index, wanted);
+        shard.files().force();
+      }
+    } finally {
+      runningCopies.decrementAndGet();
+    }
   }
 
   /** Takes the list of an entry that this replica has not applied. On the event loop. */
@@ -168,31 +175,36 @@ final class SegmentCopier {
     return list;
   }
 
-  private void copy(Job job, long index, Map<Long, List<Segment>> list) {
-    synchronized (working) {
-      try {
-        shard.files().flush();
-        list.forEach(
-            (id, segments) ->
-                segments.forEach(
-                    one -> job.totalBytes += Math.max(0, one.bytes() - start(id, one).bytes())));
-        for (Map.Entry<Long, List<Segment>> stream : list.entrySet()) {
-          for (Segment wanted : stream.getValue()) {
-            if (copy != job || job.isAbandoned()) {
-              throw new IOException("the leader has given up the copy");
-            }
-            Segment start = start(stream.getKey(), wanted);
-            if (start.bytes() < wanted.bytes()) {
-              mend(job, index, stream.getKey(), start, wanted);
-              known.put(new Name(stream.getKey(), wanted.firstOffset()), wanted);
-              job.doneBytes += wanted.bytes() - start.bytes();
-            }
-          }
+  private void copyLacking(CopyJob job, long index, Map<Long, List<Segment>> list)
+      throws IOException {
+    list.forEach(
+        (id, segments) ->
+            segments.forEach(
+                one -> job.fetch().expect(Math.max(0, one.bytes() - start(id, one).bytes()))));
+    for (Map.Entry<Long, List<Segment>> stream : list.entrySet()) {
+      for (Segment wanted : stream.getValue()) {
+        Segment start = start(stream.getKey(), wanted);
+        if (start.bytes() < wanted.bytes()) {
+          job.requireWanted();
+          job.fetch().expect(start.bytes()); // the fetch takes off what the file has
+          mendOrLeave(job, new Listed(shard.number(), index, stream.getKey(), wanted), start);
+          known.put(new Name(stream.getKey(), wanted.firstOffset()), wanted);
         }
-        shard.files().force();
-      } catch (IOException e) {
-        throw new CompletionException(e);
       }
+    }
+  }
+
+  private void mendOrLeave(CopyJob job, Listed wanted, Segment start) throws IOException {
+    try {
+      mend(job.fetch(), wanted, start);
+    } catch (IOException e) {
+      String problem = String.valueOf(e.getMessage());
+      if (!job.isUrgent() || !problem.contains(ReplicaReads.UNREADABLE)) {
+        throw e;
+      }
+      // The leader needs this replica: without it not even a trim could be committed. A new
+      // leader is not asked first, since it announces itself only after its first commit.
+      repair(wanted.streamId(), wanted.segment().firstOffset(), problem);
     }
   }
 
@@ -231,31 +243,45 @@ final class SegmentCopier {
 
   private void repairAll() {
     try {
-      Job job = new Job(0);
+      Fetch fetch = new Fetch(new Repairs());
       for (Name name : List.copyOf(damaged)) {
-        repair(job, name);
+        repair(fetch, name);
       }
     } finally {
       isRepairing.set(false);
     }
   }
 
-  private void repair(Job job, Name name) {
-    record Listed(long index, @Nullable Segment segment) {}
+  /** No leader waits for repairs, so they are never urgent. */
+  private final class Repairs implements Fetch.Owner {
+    @Override
+    public void requireWanted() throws IOException {
+      requireOpen();
+    }
+
+    @Override
+    public long bytesPerSecond() {
+      return node.copyRate();
+    }
+  }
+
+  private void repair(Fetch fetch, Name name) {
+    record Found(long index, @Nullable Segment segment) {}
     Segment wanted = null;
     try {
-      Listed listed =
+      Found found =
           shard
               .ask(
                   now ->
-                      new Listed(
+                      new Found(
                           now.index(), ShardStreams.segment(now, name.streamId(), name.segment())))
               .join();
-      wanted = listed.segment();
+      wanted = found.segment();
       if (wanted != null) {
         synchronized (working) {
           shard.files().flush();
-          mend(job, listed.index(), name.streamId(), Segment.empty(name.segment()), wanted);
+          Listed listed = new Listed(shard.number(), found.index(), name.streamId(), wanted);
+          mend(fetch, listed, Segment.empty(name.segment()));
           shard.files().force();
         }
         shard.onCopied(); // it may have been deleted meanwhile
@@ -279,116 +305,46 @@ final class SegmentCopier {
 
   // ---- one file
 
-  /** Makes a file have a segment, unless a later entry has deleted it. */
-  private void mend(Job job, long index, long streamId, Segment start, Segment wanted)
-      throws IOException {
+  private void requireOpen() throws IOException {
     if (shard.isClosed()) {
       throw new IOException("the replica has stopped");
     }
+  }
+
+  /** Makes a file have a segment, unless a later entry has deleted it. */
+  private void mend(Fetch fetch, Listed wanted, Segment start) throws IOException {
+    requireOpen();
+    long first = wanted.segment().firstOffset();
     SegmentFile opened;
     try {
-      opened = SegmentFile.forWriting(shard.files().path(streamId, wanted.firstOffset()));
+      opened = SegmentFile.forWriting(shard.files().path(wanted.streamId(), first));
     } catch (IOException e) {
       throw node.store().fail(e);
     }
     try (SegmentFile file = opened) {
-      Target target = new Target(job, index, streamId, wanted, file);
-      // Blocks that are good in themselves can be those of another history of the shard.
-      if (!target.fill(start, true) && !target.fill(Segment.empty(wanted.firstOffset()), false)) {
-        throw new IOException("the other replica has other blocks in " + wanted);
-      }
+      fill(fetch, wanted, new SegmentTarget(file, start, wanted.segment(), node.store()::fail));
     } finally {
-      shard.files().onWritten(streamId, wanted.firstOffset(), true);
+      shard.files().onWritten(wanted.streamId(), first, true);
     }
   }
 
-  private final class Target {
-    private final Job job;
-    private final long index;
-    private final long streamId;
-    private final Segment wanted;
-    private final SegmentFile file;
-
-    Target(Job job, long index, long streamId, Segment wanted, SegmentFile file) {
-      this.job = job;
-      this.index = index;
-      this.streamId = streamId;
-      this.wanted = wanted;
-      this.file = file;
-    }
-
-    /** Returns false if the result has another checksum. */
-    boolean fill(Segment start, boolean keepsGoodBlocks) throws IOException {
-      Segment part = keepsGoodBlocks ? file.verify(start, wanted.bytes()) : start;
-      while (part.bytes() < wanted.bytes()) {
-        if (job.isEnded) {
-          throw new IOException("the node has ended the copy");
-        }
-        List<Block> blocks = fetch(part);
-        if (blocks.isEmpty()) {
-          return true;
-        }
-        long position = part.bytes();
-        List<Block> fitting = new ArrayList<>();
-        for (Block block : blocks) {
-          if (block.firstOffset() != part.nextOffset()) {
-            return false;
-          }
-          fitting.add(block);
-          part = part.with(block.header());
-          if (part.bytes() >= wanted.bytes()) {
-            break;
-          }
-        }
-        write(position, fitting, part.bytes());
-        part = keepsGoodBlocks ? file.verify(part, wanted.bytes()) : part;
-      }
-      return part.equals(wanted);
-    }
-
-    /** The blocks after a part; none if the segment is deleted, or left to its repair. */
-    private List<Block> fetch(Segment part) throws IOException {
-      StreamCursor cursor = new StreamCursor(part.nextOffset(), 0, part.bytes());
-      Query query =
-          new Query(streamId, cursor, Query.MAX_BYTES, StreamFilter.ALL, Purpose.COPY, index);
-      List<String> problems = new ArrayList<>();
-      for (int other : node.otherReplicas(shard.number())) {
-        try {
-          StreamRead read = node.readAt(other, shard.number(), query).join();
-          if (read.blocks().isEmpty()
-              && read.firstOffset() > part.nextOffset()
-              && read.firstOffset() < wanted.nextOffset()) {
-            throw new IOException(
-                "retention has shortened " + wanted); // the next list has its rest
-          }
-          return read.blocks();
-        } catch (CompletionException e) {
-          problems.add("node " + other + ": " + RefusedException.cause(e).getMessage());
-        }
-      }
-      String problem =
-          "no other replica has offset %d of stream %d%s"
-              .formatted(part.nextOffset(), streamId, problems.isEmpty() ? "" : " " + problems);
-      if (job.isUrgent()
-          && problems.stream().anyMatch(one -> one.contains(ReplicaReads.UNREADABLE))) {
-        // The leader needs this replica: without it not even a trim could be committed. A new
-        // leader is not asked first, since it announces itself only after its first commit.
-        repair(streamId, wanted.firstOffset(), problem);
-        return List.of();
-      }
-      throw new IOException(problem);
-    }
-
-    private void write(long position, List<Block> blocks, long end) throws IOException {
-      try {
-        file.write(position, blocks);
-        if (end / PacedCopy.FORCE_BYTES > position / PacedCopy.FORCE_BYTES) {
-          file.force();
-        }
-      } catch (IOException e) {
-        throw node.store().fail(e);
-      }
-      job.pace(end - position, node.copyRate());
+  private void fill(Fetch fetch, Listed wanted, SegmentTarget target) throws IOException {
+    List<SegmentSource> sources =
+        node.otherReplicas(shard.number()).stream()
+            .map(other -> new SegmentSource(node.rpc(), other, wanted, target::nextOffset))
+            .toList();
+    String name = DiskSegments.name(wanted.streamId(), wanted.segment().firstOffset());
+    try {
+      fetch.copy(sources, List.of(new Range(name, 0, wanted.segment().bytes())), target);
+    } catch (SegmentSource.ShortenedException e) {
+      throw new IOException(e.getMessage(), e);
+    } catch (FileSource.GoneException e) {
+      LOG.debug("shard {}: {}", shard.number(), e.getMessage());
+    } catch (Fetch.UnavailableException e) {
+      throw new IOException(
+          "no other replica has offset %d of stream %d (%s)"
+              .formatted(target.nextOffset(), wanted.streamId(), e.getMessage()),
+          e);
     }
   }
 }

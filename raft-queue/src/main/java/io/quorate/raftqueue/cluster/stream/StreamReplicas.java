@@ -6,6 +6,7 @@ import io.quorate.link.v1.BlocksReply;
 import io.quorate.link.v1.CopyReply;
 import io.quorate.link.v1.CopyRequest;
 import io.quorate.link.v1.FromNode;
+import io.quorate.link.v1.SegmentList;
 import io.quorate.raftqueue.api.admin.ClusterStatus;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.stream.StreamCursor;
@@ -277,11 +278,14 @@ public final class StreamReplicas implements AutoCloseable {
     return own == null ? noReplica(request.getShard()) : own.copier().onRequest(request);
   }
 
-  /** Ends a {@link #copy} before its next write. */
-  public void endCopy(int shard) {
-    ShardStreams own = shards.get(shard);
-    if (own != null) {
-      own.copier().endCopy();
+  /** Makes the files of a shard have the segments of a leader's list, and forces them. Blocks. */
+  public void copySegments(int shard, CopyJob job, SegmentList list) throws IOException {
+    if (list.getStreamsCount() > 0) {
+      ShardStreams own = shards.get(shard);
+      if (own == null) {
+        throw new IOException("it has no replica of shard " + shard);
+      }
+      own.copier().copy(job, list);
     }
   }
 
