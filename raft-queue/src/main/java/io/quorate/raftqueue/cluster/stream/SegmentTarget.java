@@ -32,9 +32,17 @@ final class SegmentTarget implements FetchTarget {
   SegmentTarget(
       SegmentFile file, Segment known, Segment wanted, UnaryOperator<IOException> onDiskFailure) {
     this.file = file;
-    this.part = known;
     this.wanted = wanted;
+    this.part = endsTooLate(known, wanted) ? Segment.empty(wanted.firstOffset()) : known;
     this.onDiskFailure = onDiskFailure;
+  }
+
+  /**
+   * Whether blocks of another history have all the offsets of a segment in fewer bytes. A replica
+   * that is asked for the records after them would answer that they are deleted.
+   */
+  private static boolean endsTooLate(Segment start, Segment wanted) {
+    return start.bytes() < wanted.bytes() && start.nextOffset() >= wanted.nextOffset();
   }
 
   /** The first record that the file lacks. */
@@ -45,7 +53,8 @@ final class SegmentTarget implements FetchTarget {
   @Override
   public long skipPresent() {
     long from = position;
-    part = file.verify(part, wanted.bytes());
+    Segment found = file.verify(part, wanted.bytes());
+    part = endsTooLate(found, wanted) ? part : found;
     position = Math.min(part.bytes(), wanted.bytes());
     return position - from;
   }
@@ -64,6 +73,9 @@ final class SegmentTarget implements FetchTarget {
         throw otherBlocks();
       }
       longer = longer.with(block.header());
+    }
+    if (endsTooLate(longer, wanted)) {
+      throw otherBlocks();
     }
     try {
       file.write(position, blocks);

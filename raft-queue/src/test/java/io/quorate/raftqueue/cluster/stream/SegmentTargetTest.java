@@ -33,6 +33,9 @@ class SegmentTargetTest {
   @TempDir Path directory;
   private int sentBlocks;
 
+  /** A node would answer a query from this offset on as if the segment were deleted. */
+  private long wantedEnd;
+
   @Test
   void fetchesOnlyTheBlocksThatAreDamagedOrMissing() throws IOException {
     for (int seed = 0; seed < SEEDS; seed++) {
@@ -80,6 +83,7 @@ class SegmentTargetTest {
       throws IOException {
     Path path = Files.write(directory.resolve("segment"), stored);
     byte[] all = bytes(wanted);
+    wantedEnd = segment(wanted).nextOffset();
     Fetch fetch = new Fetch(() -> {});
     fetch.expect(all.length);
     try (SegmentFile file = SegmentFile.forWriting(path)) {
@@ -115,6 +119,7 @@ class SegmentTargetTest {
 
     @Override
     public CompletableFuture<ByteBuffer> read(List<Range> ranges) throws IOException {
+      assertThat(target.nextOffset()).isLessThan(wantedEnd);
       Block block =
           blocks.stream()
               .filter(one -> one.nextOffset() > target.nextOffset())
