@@ -326,7 +326,7 @@ class ModuleDirectionTest {
                   "asks for the bytes of a file",
                   call ->
                       named("NodeRpc").test(call.getTargetOwner())
-                          && call.getName().equals("readCopy")))
+                          && List.of("readCopy", "readSnapshot").contains(call.getName())))
           .because("only a fetch reads a source");
 
   @ArchTest
