@@ -89,13 +89,15 @@ final class RemovalCounter {
   private Part.@Nullable Builder partOfUnfit(long position) {
     Expiry expiry = queue.rules.expiry;
     long endMs = expiry.endIfWaiting(messages, position, next);
-    boolean endsSooner = endMs < expiry.endIfWaiting(messages, position, present);
-    if (endsSooner && endMs <= count.getNowMs()) {
+    boolean endsSoon =
+        endMs <= count.getNowMs() + SOON_MS
+            && endMs < expiry.endIfWaiting(messages, position, present);
+    if (endsSoon && endMs <= count.getNowMs()) {
       return part(Rule.MESSAGE_TTL, 0, isAskedFor(Removal.EXPIRED, position, count.getNowMs()));
     } else if (isExhausted(position, next) && !isExhausted(position, present)) {
       return part(Rule.DELIVERY_LIMIT, 0, false);
     }
-    return endsSooner && endMs <= count.getNowMs() + SOON_MS
+    return endsSoon
         ? part(Rule.MESSAGE_TTL, SOON_MS, isAskedFor(Removal.EXPIRED, position, endMs))
         : null;
   }
