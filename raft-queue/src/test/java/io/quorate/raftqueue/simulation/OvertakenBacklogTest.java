@@ -26,13 +26,13 @@ class OvertakenBacklogTest extends FloodFixture {
   }
 
   private void advanceTo(long timeMs) {
-    shard.setTime(timeMs);
-    touch();
+    endTimersAt(timeMs);
     settle();
   }
 
-  private void touch() {
-    client().requests().stats(QUEUE);
+  private void endTimersAt(long timeMs) {
+    shard.setTime(timeMs);
+    shard.timeouts().stream().filter(ms -> ms <= 1_001).forEach(shard::endTimeout);
   }
 
   private void assertFlagsAfterFailover(List<Long> delivered, int total) {
@@ -140,13 +140,49 @@ class OvertakenBacklogTest extends FloodFixture {
     worker.take(1_000);
 
     for (long timeMs = 10; timeMs <= 500; timeMs += 10) {
-      shard.setTime(timeMs);
-      shard.timeouts().stream().filter(ms -> ms <= 1_001).forEach(shard::endTimeout);
+      endTimersAt(timeMs);
       shard.commitOne(true);
       shard.run();
       shard.frontend(1).receive();
     }
     assertThat(worker.received.size()).isGreaterThan(450);
+  }
+
+  @Test
+  void remindersThatFollowEachOtherWaitForNoEntry() {
+    start(Map.of());
+    long[] delayMs = {2_000};
+    publish(BACKLOG, () -> delayed(HOUR_MS));
+    publish(30, () -> delayed(delayMs[0] -= 50));
+    Worker worker = new Worker(false);
+    worker.take(30);
+    advanceTo(510);
+    assertThat(worker.received).hasSize(1);
+
+    for (int due = 2; due <= 30; due++) {
+      endTimersAt(460 + 50L * due);
+      shard.run();
+      shard.frontend(1).receive();
+      assertThat(worker.received).as("before anything is committed").hasSize(due);
+      settle();
+    }
+    assertFlagsAfterFailover(
+        worker.received.stream().map(Delivery::getPosition).toList(), BACKLOG + 30);
+  }
+
+  @Test
+  void remindersAreNotMarkedAheadOfAWorkerThatFallsBehind() {
+    start(Map.of());
+    Random random = new Random(108);
+    publish(BACKLOG, () -> delayed(50 + 100 * random.nextInt(200)));
+    Worker slow = new Worker(false);
+    slow.take(2);
+    for (long timeMs = 100; timeMs <= 20_000; timeMs += 100) {
+      advanceTo(timeMs);
+    }
+
+    assertThat(slow.received).hasSize(2);
+    assertFlagsAfterFailover(slow.received.stream().map(Delivery::getPosition).toList(), BACKLOG);
   }
 
   @Test

@@ -93,6 +93,12 @@ final class DeliveryMarks {
   DeliveryWatermark.@Nullable Builder request(
       QueueMessages messages, long first, LongSupplier upcoming, int count, long watermark) {
     deliveriesUntilRequest = count / 2;
+    return lacking(messages, first, upcoming, count, watermark);
+  }
+
+  /** As {@link #request}, for messages that are not next: the next request comes no later. */
+  DeliveryWatermark.@Nullable Builder lacking(
+      QueueMessages messages, long first, LongSupplier upcoming, int count, long watermark) {
     DeliveryWatermark.Builder marks = DeliveryWatermark.newBuilder();
     long position = first;
     for (int i = 0; i < count && position >= 0; i++) {

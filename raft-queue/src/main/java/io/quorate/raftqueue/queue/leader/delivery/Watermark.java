@@ -6,12 +6,15 @@ import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.leader.context.LeaderContext;
 import io.quorate.raftqueue.queue.leader.lifecycle.QueueLeaders;
+import io.quorate.raftqueue.queue.leader.messages.MessageStates;
 import io.quorate.raftqueue.queue.leader.messages.Overtaken;
 import io.quorate.raftqueue.queue.leader.turns.ScheduledQueue;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.queue.storage.ReadOrder;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Which messages of a queue may have been delivered before.
@@ -24,6 +27,9 @@ public final class Watermark {
   /** The longest step of a queue that delivers out of order, unless the shortest one is longer. */
   private static final int MAX_STEP_OUT_OF_ORDER = 4_096;
 
+  /** Delayed messages are marked this long before they are due, which is longer than an entry. */
+  private static final long MARK_AHEAD_MS = 500;
+
   private final ScheduledQueue queue;
   private final QueueLeaders leaders;
   private final DeliveryMarks marks;
@@ -32,6 +38,9 @@ public final class Watermark {
   private boolean isStepOutOfOrder;
   private long requested;
   private long lastAdmitted;
+
+  /** The time up to which delays had passed at the last {@link #markDueSoon}. */
+  private long markedAheadAtMs;
 
   /** Messages up to here may have been delivered by an earlier leader. */
   private long redeliveredUpTo;
@@ -139,15 +148,39 @@ public final class Watermark {
     boolean isCovered = covers(state, position);
     if ((!isCovered || marks.countDelivery()) && !marks.isRequesting(messages)) {
       int count = Math.min(MAX_STEP_OUT_OF_ORDER, step.next(queue.context.nanoTime(), !isCovered));
-      long watermark = Math.max(requested, state.deliveryWatermark());
-      DeliveryWatermark.Builder next =
-          marks.request(messages, position, order.upcoming(messages), count, watermark);
-      if (next != null) {
-        queue.context.append(
-            Operation.newBuilder().setDeliveryWatermark(next.setQueueId(queue.id())));
-      }
+      propose(marks.request(messages, position, order.upcoming(messages), count, coming(state)));
     }
     return conclude(state, position);
+  }
+
+  /**
+   * Marks the delayed messages that fall due soon, or each would be late by the time of an entry.
+   * It does so only while deliveries need marks and keep up, because a failover flags these too.
+   */
+  public void markDueSoon(QueueState state, MessageStates states) {
+    QueueMessages messages = state.messages();
+    if (Math.abs(states.releasedUpToMs() - markedAheadAtMs) < MARK_AHEAD_MS / 2
+        || states.overtaken() != Overtaken.DELAYED
+        || marks.usedValue() == 0
+        || states.readyCount() > 0
+        || marks.isRequesting(messages)) {
+      return;
+    }
+    markedAheadAtMs = states.releasedUpToMs();
+    LongSupplier due = states.delaysEndingWithin(messages, MARK_AHEAD_MS);
+    propose(marks.lacking(messages, due.getAsLong(), due, MAX_STEP_OUT_OF_ORDER, coming(state)));
+  }
+
+  /** The watermark that holds when the log is applied. */
+  private long coming(QueueState state) {
+    return Math.max(requested, state.deliveryWatermark());
+  }
+
+  private void propose(DeliveryWatermark.@Nullable Builder next) {
+    if (next != null) {
+      queue.context.append(
+          Operation.newBuilder().setDeliveryWatermark(next.setQueueId(queue.id())));
+    }
   }
 
   /**
@@ -165,10 +198,7 @@ public final class Watermark {
     boolean near = position > watermark - step.messages() / 2;
     if (near && requested <= watermark) {
       requested = position + step.next(queue.context.nanoTime(), position > watermark);
-      queue.context.append(
-          Operation.newBuilder()
-              .setDeliveryWatermark(
-                  DeliveryWatermark.newBuilder().setQueueId(queue.id()).setPosition(requested)));
+      propose(DeliveryWatermark.newBuilder().setPosition(requested));
     }
     return conclude(state, position);
   }

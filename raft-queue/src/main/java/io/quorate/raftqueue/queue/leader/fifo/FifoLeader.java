@@ -471,6 +471,7 @@ public final class FifoLeader extends ScheduledQueue
       rules.beforeDelivery(state.messages());
       sent = deliverer.deliverLoaded(state, maxSteps, turn);
     }
+    watermark.markDueSoon(state, states);
     int released = rules.releaseDelayed(state, Math.min(maxSteps, MAX_RELEASED), turn);
     progress += released;
     if (states.isReleasing()) { // messages that are due together are delivered in their order

@@ -6,6 +6,7 @@ import io.quorate.raftqueue.queue.storage.QueueMessages;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 
 /**
  * The messages of one queue whose delay has not passed. It counts them, and lists only their
@@ -60,6 +61,11 @@ final class DelayedMessages {
   /** As {@link DueMessages#next}. */
   long nextMs() {
     return delayed.next();
+  }
+
+  /** The positions of the messages whose delays end within this time after the last release. */
+  LongSupplier endingWithin(QueueMessages messages, long ms) {
+    return delayed.between(messages, releasedUpToMs, releasedUpToMs + ms);
   }
 
   long count() {

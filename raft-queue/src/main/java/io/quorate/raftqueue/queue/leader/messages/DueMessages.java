@@ -2,6 +2,7 @@ package io.quorate.raftqueue.queue.leader.messages;
 
 import io.quorate.raftqueue.queue.storage.Column;
 import io.quorate.raftqueue.queue.storage.QueueMessages;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -10,6 +11,7 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 
 /**
  * Finds the messages of a queue whose time in a {@link Column} has come, wherever they are in the
@@ -99,6 +101,29 @@ public final class DueMessages {
   boolean isDue(long chunk, long nowMs) {
     Due due = current.get(chunk);
     return due != null && due.atMs() <= nowMs;
+  }
+
+  /**
+   * The positions of the messages whose time is after one time and not after another, roughly the
+   * earliest first. It changes nothing, and searches a chunk only when its positions are asked for.
+   */
+  LongSupplier between(QueueMessages messages, long afterMs, long upToMs) {
+    PriorityQueue<Due> chunks = new PriorityQueue<>(heap.comparator());
+    current.values().stream().filter(due -> due.atMs() <= upToMs).forEach(chunks::add);
+    ArrayDeque<Long> found = new ArrayDeque<>();
+    return () -> {
+      while (found.isEmpty() && !chunks.isEmpty()) {
+        messages.forEachValue(
+            chunks.remove().chunk(),
+            column,
+            (position, atMs) -> {
+              if (atMs > afterMs && atMs <= upToMs) {
+                found.add(position);
+              }
+            });
+      }
+      return found.isEmpty() ? -1 : found.remove();
+    };
   }
 
   /**

@@ -563,6 +563,11 @@ public final class MessageStates implements MessageView {
     return delayed.bytes();
   }
 
+  /** As {@link DelayedMessages#endingWithin}. */
+  public LongSupplier delaysEndingWithin(QueueMessages messages, long ms) {
+    return delayed.endingWithin(messages, ms);
+  }
+
   /** As {@link DueMessages#next}. */
   public long nextReleaseMs() {
     return delayed.nextMs();
