@@ -187,7 +187,7 @@ public final class Fetch {
     private boolean mayKeep;
     private long keptBytes;
     private long position;
-    private long unforcedBytes;
+    private long writtenBytes;
     private boolean hasWrongBytes;
     private long waitStartNanos;
 
@@ -378,11 +378,11 @@ public final class Fetch {
       target.write(data);
       position += bytes;
       copiedBytes.addAndGet(bytes);
-      unforcedBytes += bytes;
-      if (unforcedBytes >= FORCE_BYTES) {
+      // The steps do not drift, or each of many segments would end with megabytes that pile up.
+      if ((writtenBytes + bytes) / FORCE_BYTES > writtenBytes / FORCE_BYTES) {
         target.force();
-        unforcedBytes = 0;
       }
+      writtenBytes += bytes;
       pace(bytes);
     }
 

@@ -21,8 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The cases that {@link FetchSimulationTest} does not check. */
 class FetchTest {
-  private static final String SHA_256_OF_ABC =
-      "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
+  private static final String MD5_OF_ABC = "900150983cd24fb0d6963f7d28e17f72";
   private static final List<Range> ABC = List.of(new Range("file", 0, 3));
 
   private final SimClock clock = new SimClock();
@@ -59,19 +58,10 @@ class FetchTest {
     Path file = directory.resolve("file");
     try (FileTarget target = new FileTarget(file)) {
       new Fetch(() -> {})
-          .copy(List.of(having("abd"), having("abc")), ABC, Digest.sha256(SHA_256_OF_ABC), target);
+          .copy(List.of(having("abd"), having("abc")), ABC, Digest.md5(MD5_OF_ABC), target);
     }
 
     assertThat(file).hasContent("abc");
-  }
-
-  @Test
-  void findsOutAnUnknownDigest() throws IOException {
-    Digest digest = Digest.sha256(null);
-
-    fetch.copy(List.of(having("abc")), ABC, digest, FetchTarget.NOWHERE);
-
-    assertThat(digest.hex()).isEqualTo(SHA_256_OF_ABC);
   }
 
   @Test
@@ -126,6 +116,21 @@ class FetchTest {
     fetch.copy(List.of(source), List.of(new Range("file", 0, 100)), FetchTarget.NOWHERE);
 
     assertThat(source.mostInFlight).isEqualTo(4);
+  }
+
+  /** A segment ends just after a multiple of the step, and is forced only with all the others. */
+  @Test
+  void forcesAtEachMultipleOfTheStepAlthoughTheRepliesDoNotFitIt() throws IOException {
+    int bytes = (int) (4 * Fetch.FORCE_BYTES);
+    FileSource.Limits limits = new FileSource.Limits(1_000_000, 1, Duration.ofMinutes(1), 1);
+    SimSource source =
+        new SimSource(
+            "", Fault.NONE, Map.of("file", new byte[bytes]), limits, clock, new Random(1));
+    SimTarget target = new SimTarget(bytes);
+
+    fetch.copy(List.of(source), List.of(new Range("file", 0, bytes)), target);
+
+    assertThat(target.unforcedBytes).isZero();
   }
 
   @Test
