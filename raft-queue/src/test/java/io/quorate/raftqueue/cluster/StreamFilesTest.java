@@ -540,6 +540,28 @@ class StreamFilesTest {
     assertSameFiles(1, 2);
   }
 
+  /** The follower appends to the open segment, so the length of its file does not show the gap. */
+  @Test
+  void aFollowerFillsTheGapThatAnUrgentCopyHasLeftInTheOpenSegment() throws Exception {
+    start(nodes(3));
+    cluster.stop(3);
+    publish(1, SEGMENT + 30, LARGE);
+    awaitPurgedLogs(1);
+    publish(1, 1, 100); // the follower applies this entry after the snapshot
+    awaitWritten(1, 1);
+    await(() -> cluster.gauge(1, "quorate.segments.memory.bytes") == 0);
+    cluster.stop(2);
+    Path open = segments(1).get(1);
+    flip(open, 1 << 20);
+
+    cluster.start(3);
+    await(() -> cluster.counter(1, "quorate.segments.damages") > 0);
+    flip(open, 1 << 20); // otherwise the leader's repair would read the gap, and so report it
+    publish(1, 1, 100);
+
+    await(() -> hasSameBytes(open, directoryOf(3).resolve(open.getFileName())));
+  }
+
   @Test
   void damageIsNeverDeliveredAndIsRepairedFromAnyReplica() throws Exception {
     start(nodes(3));

@@ -58,7 +58,7 @@ final class SegmentAudit {
     isRequested.set(true);
   }
 
-  /** Reads a closed segment soon, and has it repaired if it is damaged and still listed. */
+  /** Reads a segment soon, and has it repaired if it is damaged and still listed. */
   void verify(long streamId, Segment segment) {
     doubted.add(new Listed(streamId, segment));
   }

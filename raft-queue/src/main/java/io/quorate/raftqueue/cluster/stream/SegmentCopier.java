@@ -188,7 +188,6 @@ final class SegmentCopier {
           job.requireWanted();
           job.fetch().expect(start.bytes()); // the fetch takes off what the file has
           mendOrLeave(job, new Listed(shard.number(), index, stream.getKey(), wanted), start);
-          known.put(new Name(stream.getKey(), wanted.firstOffset()), wanted);
         }
       }
     }
@@ -197,6 +196,7 @@ final class SegmentCopier {
   private void mendOrLeave(CopyJob job, Listed wanted, Segment start) throws IOException {
     try {
       mend(job.fetch(), wanted, start);
+      known.put(new Name(wanted.streamId(), wanted.segment().firstOffset()), wanted.segment());
     } catch (IOException e) {
       String problem = String.valueOf(e.getMessage());
       if (!job.isUrgent() || !problem.contains(ReplicaReads.UNREADABLE)) {
@@ -204,7 +204,9 @@ final class SegmentCopier {
       }
       // The leader needs this replica: without it not even a trim could be committed. A new
       // leader is not asked first, since it announces itself only after its first commit.
-      repair(wanted.streamId(), wanted.segment().firstOffset(), problem);
+      LOG.warn("shard {}: leaves a segment to its repair: {}", shard.number(), problem);
+      // A repair knows only what the state lists, so the audit begins it after the snapshot.
+      shard.audit().verify(wanted.streamId(), wanted.segment());
     }
   }
 
