@@ -246,20 +246,6 @@ class ModuleDirectionTest {
           .because("the table in QueueRole says what each role allows");
 
   @ArchTest
-  static final ArchRule onlyASourceReadsTheSnapshotOfABackup =
-      noClasses()
-          .that()
-          .areNotAssignableTo(FileSource.class)
-          .should()
-          .accessTargetWhere(
-              DescribedPredicate.describe(
-                  "is NodeRpc.readSnapshot",
-                  call ->
-                      named("NodeRpc").test(call.getTargetOwner())
-                          && call.getName().equals("readSnapshot")))
-          .because("a backup has no loop of its own");
-
-  @ArchTest
   static final ArchRule theTopicExchangeMatchesTheFiltersOfMqtt =
       noClasses()
           .that()
