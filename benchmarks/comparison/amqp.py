@@ -103,6 +103,18 @@ class Connection:
         frames = frame(FRAME_METHOD, 1, method) + frame(FRAME_HEADER, 1, header) + frame(FRAME_BODY, 1, body)
         self.socket.sendall(frames)
 
+    def publish_confirmed(self, queue: str, body: bytes, count: int, window: int) -> None:
+        """Publishes the first messages of this connection, of which at most `window` are unconfirmed. Returns after the last confirm."""
+        self.confirm_select()
+        confirmed = 0
+        for sent in range(1, count + 1):
+            self.publish(queue, body)
+            deadline = time.monotonic() + 120
+            while sent - confirmed > (window if sent < count else 0):
+                confirmed = max(confirmed, self.settled_tag(1) or 0)
+                if time.monotonic() > deadline:
+                    raise AmqpError("no confirm within 120 s")
+
     def settled_tag(self, wait_s):
         """Waits for a confirm until the timeout. Returns the highest confirmed tag, or None."""
         ready, _, _ = select.select([self.socket], [], [], max(wait_s, 0))

@@ -48,15 +48,7 @@ def _publish(cluster: Quorate, megabytes: int) -> int:
     for queue, (node, kind) in QUEUES.items():
         with amqp.Connection(cluster.port(node)) as connection:
             connection.declare_queue(queue, {"x-queue-type": kind})
-            connection.confirm_select()
-            confirmed = 0
-            for sent in range(1, count + 1):
-                connection.publish(queue, body)
-                deadline = time.monotonic() + 120
-                while sent - confirmed > (WINDOW if sent < count else 0):
-                    confirmed = max(confirmed, connection.settled_tag(1) or 0)
-                    if time.monotonic() > deadline:
-                        raise Failure("no confirm within 120 s")
+            connection.publish_confirmed(queue, body, count, WINDOW)
     return count
 
 
