@@ -81,7 +81,7 @@ public final class Errors {
           case CONNECTION_FORCED -> CONNECTION_FORCED;
           case RESOURCE_EXHAUSTED -> RESOURCE_ERROR;
         };
-    return ProtocolException.of(code, String.valueOf(refusal.getMessage()));
+    return ProtocolException.of(code, String.valueOf(refusal.getMessage()), refusal.shorterTexts());
   }
 
   // ---- connections

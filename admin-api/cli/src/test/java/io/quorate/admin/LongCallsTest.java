@@ -13,6 +13,7 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.admin.Migrations;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.MigrationParameter;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -127,7 +128,7 @@ class LongCallsTest {
     "abort --force --wait=1ms, ABORTING, ABORTING, 1"
   })
   void theEndOfAMigrationSucceedsOnlyWhenItIsReached(
-      String command, Migrations.Phase first, Migrations.Phase last, int expected)
+      String command, MigrationParameter.Phase first, MigrationParameter.Phase last, int expected)
       throws Exception {
     AtomicInteger reads = new AtomicInteger();
     Migrations migrations =

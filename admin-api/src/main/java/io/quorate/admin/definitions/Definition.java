@@ -77,16 +77,7 @@ record Definition(Key key, CatalogChange change, int line, @Nullable QueueDefini
   }
 
   private static Definition of(QueueDefinition queue) {
-    CatalogChange declaration =
-        new CatalogChange.DeclareQueue(
-            queue.vhost(),
-            queue.name(),
-            queue.durable(),
-            queue.exclusive(),
-            queue.autoDelete(),
-            queue.owner(),
-            queue.ref().shard(),
-            queue.arguments());
+    CatalogChange declaration = queue.toDeclaration();
     return new Definition(keyOf(declaration), declaration, 0, queue);
   }
 

@@ -1,5 +1,7 @@
 package io.quorate.admin.definitions;
 
+import java.util.HashMap;
+import io.quorate.raftqueue.api.catalog.ArgumentForms;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonPrimitive;
@@ -42,6 +44,9 @@ final class Fields {
   private final Definition definition;
   private final Map<String, JsonElement> values = new LinkedHashMap<>();
 
+  /** The forms in which the arguments of a queue are compared. */
+  private final Map<String, JsonElement> forms = new HashMap<>();
+
   Fields(Definition definition) {
     this.definition = definition;
     CatalogChange change = definition.change();
@@ -50,6 +55,7 @@ final class Fields {
       put("auto_delete", c.autoDelete());
       put("exclusive", c.exclusive() ? Boolean.TRUE : null);
       putAll(ARGUMENT, c.arguments());
+      ArgumentForms.comparable(c.arguments()).forEach((key, form) -> forms.put(ARGUMENT + key, toJson(form)));
     } else if (change instanceof CatalogChange.DeclareExchange c) {
       read(c.exchange());
     } else if (change instanceof CatalogChange.Bind c) {
@@ -128,14 +134,18 @@ final class Fields {
 
   private void put(String name, @Nullable Object value) {
     if (value != null) {
-      values.put(name, JsonValues.sorted(JsonValues.asRead(value)));
+      values.put(name, toJson(value));
     }
   }
 
   private void putAll(String prefix, Map<?, ?> table) {
     new TreeMap<Object, @Nullable Object>(table)
         .forEach(
-            (key, value) -> values.put(prefix + key, JsonValues.sorted(JsonValues.asRead(value))));
+            (key, value) -> values.put(prefix + key, toJson(value)));
+  }
+
+  private static JsonElement toJson(@Nullable Object value) {
+    return JsonValues.sorted(JsonValues.asRead(value));
   }
 
   Set<String> names() {
@@ -166,18 +176,8 @@ final class Fields {
         .toList();
   }
 
-  /** A queue without a type is a classic one, and each client has its own form of a fraction. */
   private JsonElement comparable(String name) {
-    JsonElement value = values.getOrDefault(name, JsonNull.INSTANCE);
-    QueueArgument row = definition.kind() == Definition.Kind.QUEUES ? rowOf(name) : null;
-    if (row == QueueArgument.TYPE && value.isJsonNull()) {
-      return new JsonPrimitive(QueueType.CLASSIC.label());
-    }
-    Double fraction =
-        row != null && row.validValues().type() == Double.class
-            ? row.validValues().fraction(JsonItem.value(value))
-            : null;
-    return fraction == null ? value : new JsonPrimitive(fraction);
+    return forms.getOrDefault(name, values.getOrDefault(name, JsonNull.INSTANCE));
   }
 
   /**
@@ -188,22 +188,18 @@ final class Fields {
     if (!name.startsWith(ARGUMENT)) {
       return true;
     }
-    QueueArgument row = rowOf(name);
+    String argument = name.substring(ARGUMENT.length());
+    QueueArgument row = QueueArgument.find(argument);
     if (row != null) {
       return row.isSetting()
           || (definition.change() instanceof CatalogChange.DeclareQueue c
               && row.isCompared(QueueType.of(c.arguments())));
     }
     ExchangeDefinition exchange = definition.exchange();
-    String argument = name.substring(ARGUMENT.length());
     return file.names().contains(name)
         || (exchange != null
             && (argument.equals(PolicyDefinition.ALTERNATE)
                 || OF_EXCHANGE_TYPES.getOrDefault(exchange.type(), Set.of()).contains(argument)));
-  }
-
-  private static @Nullable QueueArgument rowOf(String name) {
-    return name.startsWith(ARGUMENT) ? QueueArgument.find(name.substring(ARGUMENT.length())) : null;
   }
 
   /** A clause such as {@code its argument 'x-max-length' is 5, but the file has 9}. */

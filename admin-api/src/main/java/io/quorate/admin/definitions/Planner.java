@@ -1,5 +1,7 @@
 package io.quorate.admin.definitions;
 
+import java.util.Objects;
+import io.quorate.raftqueue.api.catalog.ArgumentForms;
 import io.quorate.admin.definitions.Step.Action;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.QueueChangeRules;
@@ -92,12 +94,11 @@ final class Planner {
     return new Step(Action.DIFFER, wanted, before, wanted.change(), obstacle);
   }
 
-  /** The arguments that are not compared stay as the queue has them. */
+  /** The arguments that are not compared stay as the queue has them. A null removes one. */
   private static CatalogChange changeOf(
       QueueDefinition queue, Definition wanted, List<String> differing) {
-    Map<String, Object> file = ((CatalogChange.DeclareQueue) wanted.change()).arguments();
-    Map<String, Object> arguments = new LinkedHashMap<>(queue.arguments());
-    differing.forEach(name -> arguments.compute(name, (same, old) -> file.get(name)));
-    return CatalogChange.ChangeQueue.of(queue, arguments, false);
+    Map<String, Object> file = new HashMap<>(((CatalogChange.DeclareQueue) wanted.change()).arguments());
+    file.values().removeIf(Objects::isNull);
+    return CatalogChange.ChangeQueue.of(queue, ArgumentForms.replace(queue.arguments(), differing, file), false);
   }
 }

@@ -9,7 +9,7 @@ import io.quorate.admin.definitions.ImportReport;
 import io.quorate.admin.v1.Migration;
 import io.quorate.raftqueue.api.admin.Migrations;
 import io.quorate.raftqueue.api.admin.Migrations.Force;
-import io.quorate.raftqueue.api.admin.Migrations.Phase;
+import io.quorate.raftqueue.api.catalog.MigrationParameter.Phase;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.failure.RefusedException;

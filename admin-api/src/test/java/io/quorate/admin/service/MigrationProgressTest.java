@@ -8,6 +8,7 @@ import io.quorate.admin.v1.Migration;
 import io.quorate.raftqueue.api.admin.Migrations;
 import io.quorate.raftqueue.api.admin.Migrations.Reading;
 import io.quorate.raftqueue.api.admin.Migrations.RemoteQueue;
+import io.quorate.raftqueue.api.catalog.MigrationParameter;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.stats.QueueStats;
@@ -24,7 +25,8 @@ class MigrationProgressTest {
   private static Migration progress(@Nullable RemoteQueue there, @Nullable QueueStats here) {
     Reading reading = there == null ? null : new Reading(1, 4, List.of(), List.of(there));
     return MigrationProgress.of(
-        new Migrations.State("", Migrations.Phase.RUNNING, 1, List.of("/"), List.of(), List.of()),
+        new Migrations.State(
+            "", MigrationParameter.Phase.RUNNING, 1, List.of("/"), List.of(), List.of()),
         List.of(new Migrations.Report(reading, List.of(), List.of())),
         List.of(),
         List.of(new Figures(QUEUE, 1, here, "")),

@@ -14,7 +14,6 @@ import io.quorate.frontend.core.consuming.AckSender;
 import io.quorate.frontend.core.publishing.Transaction;
 import io.quorate.raftqueue.api.access.AuditLog;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientChannel;
-import io.quorate.raftqueue.api.catalog.ChangeCommand;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -171,7 +170,7 @@ public final class Channel implements ChannelEndpoint {
       connection.close(error);
       return;
     }
-    String text = error.replyText(ChangeCommand::formsOf);
+    String text = error.replyText();
     log.warn("connection {}, channel {} closed: {}", connection, number, text);
     if (error.replyCode() == ReplyCode.ACCESS_REFUSED) {
       AuditLog.write("access", "refused", connection.user(), connection.toString(), text);

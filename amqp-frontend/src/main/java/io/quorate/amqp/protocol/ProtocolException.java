@@ -2,7 +2,6 @@ package io.quorate.amqp.protocol;
 
 import io.quorate.frontend.wire.OctetText;
 import java.util.List;
-import java.util.function.Function;
 
 /**
  * An error that closes a channel or a connection with a reply code and a text. It has no stack
@@ -12,14 +11,21 @@ public final class ProtocolException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final ReplyCode replyCode;
+  private final transient List<String> shorterTexts;
   private final boolean closesConnection;
   private final int classId;
   private final int methodId;
 
   private ProtocolException(
-      ReplyCode replyCode, String text, boolean closesConnection, int classId, int methodId) {
+      ReplyCode replyCode,
+      String text,
+      List<String> shorterTexts,
+      boolean closesConnection,
+      int classId,
+      int methodId) {
     super(text, null, false, false);
     this.replyCode = replyCode;
+    this.shorterTexts = shorterTexts;
     this.closesConnection = closesConnection;
     this.classId = classId;
     this.methodId = methodId;
@@ -27,12 +33,19 @@ public final class ProtocolException extends RuntimeException {
 
   /** An error that closes what the specification says of its code. */
   public static ProtocolException of(ReplyCode replyCode, String text) {
-    return new ProtocolException(replyCode, text, replyCode.isHard(), 0, 0);
+    return of(replyCode, text, List.of());
+  }
+
+  /**
+   * @param shorterTexts for a reply that has no room for the text, the best first
+   */
+  public static ProtocolException of(ReplyCode replyCode, String text, List<String> shorterTexts) {
+    return new ProtocolException(replyCode, text, shorterTexts, replyCode.isHard(), 0, 0);
   }
 
   /** An error that closes the connection, whatever its code. */
   public static ProtocolException connection(ReplyCode replyCode, String text) {
-    return new ProtocolException(replyCode, text, true, 0, 0);
+    return new ProtocolException(replyCode, text, List.of(), true, 0, 0);
   }
 
   /** The same error, caused by this method; unchanged when it has a method already. */
@@ -40,7 +53,7 @@ public final class ProtocolException extends RuntimeException {
     return classId != 0 || methodId != 0
         ? this
         : new ProtocolException(
-            replyCode, message(), closesConnection, causeClassId, causeMethodId);
+            replyCode, message(), shorterTexts, closesConnection, causeClassId, causeMethodId);
   }
 
   /** The same error, caused by this method; unchanged when it has a method already. */
@@ -55,26 +68,16 @@ public final class ProtocolException extends RuntimeException {
 
   /**
    * The reply text of a close method, as {@code NOT_FOUND - no queue 'a'}, cut to the 255 octets of
-   * a short string.
+   * a short string if no shorter text fits either.
    */
   public String replyText() {
-    return replyText(List::of);
-  }
-
-  /**
-   * As {@link #replyText()}, with the first form of the text that needs no cut, or else the last.
-   *
-   * @param forms gives the forms of a text, the best first
-   */
-  public String replyText(Function<String, List<String>> forms) {
-    String fitted = "";
-    for (String form : forms.apply(replyCode.name() + " - " + message())) {
-      fitted = OctetText.truncate(form, FieldWriter.MAX_SHORT_STRING_OCTETS);
-      if (fitted.equals(form)) {
-        break;
+    for (int i = 0; ; i++) {
+      String whole = replyCode.name() + " - " + (i == 0 ? message() : shorterTexts.get(i - 1));
+      String fitted = OctetText.truncate(whole, FieldWriter.MAX_SHORT_STRING_OCTETS);
+      if (fitted.equals(whole) || i == shorterTexts.size()) {
+        return fitted;
       }
     }
-    return fitted;
   }
 
   /** Whether it closes the connection, not only the channel. */

@@ -2,9 +2,9 @@ package io.quorate.bridge.migration;
 
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.admin.Migrations;
-import io.quorate.raftqueue.api.admin.Migrations.Phase;
 import io.quorate.raftqueue.api.admin.Migrations.Tally;
 import io.quorate.raftqueue.api.catalog.Catalog;
+import io.quorate.raftqueue.api.catalog.MigrationParameter.Phase;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import java.util.Comparator;
 import java.util.HashMap;

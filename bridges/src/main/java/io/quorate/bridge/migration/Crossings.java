@@ -5,7 +5,7 @@ import io.quorate.bridge.Context;
 import io.quorate.bridge.migration.Lane.Kind;
 import io.quorate.bridge.migration.Side.Counts;
 import io.quorate.raftqueue.api.admin.Migrations;
-import io.quorate.raftqueue.api.admin.Migrations.Phase;
+import io.quorate.raftqueue.api.catalog.MigrationParameter.Phase;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.stats.QueueStats;

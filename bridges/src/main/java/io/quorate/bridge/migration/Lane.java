@@ -1,7 +1,7 @@
 package io.quorate.bridge.migration;
 
 import io.quorate.bridge.migration.Side.Counts;
-import io.quorate.raftqueue.api.admin.Migrations.Phase;
+import io.quorate.raftqueue.api.catalog.MigrationParameter.Phase;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import org.jspecify.annotations.Nullable;
 

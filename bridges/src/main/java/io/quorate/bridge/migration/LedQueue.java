@@ -6,7 +6,7 @@ import io.quorate.bridge.migration.Lane.Direction;
 import io.quorate.bridge.migration.Lane.Kind;
 import io.quorate.bridge.migration.Side.Counts;
 import io.quorate.raftqueue.api.Broker;
-import io.quorate.raftqueue.api.admin.Migrations.Phase;
+import io.quorate.raftqueue.api.catalog.MigrationParameter.Phase;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.message.ConsumerHandle;

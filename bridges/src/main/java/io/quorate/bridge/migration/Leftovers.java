@@ -1,10 +1,10 @@
 package io.quorate.bridge.migration;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.quorate.raftqueue.api.admin.Migrations.Phase;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
+import io.quorate.raftqueue.api.catalog.MigrationParameter.Phase;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.bridge.migration.Lane.Direction;
 import io.quorate.bridge.migration.Lane.Kind;
 import io.quorate.bridge.migration.Side.Counts;
-import io.quorate.raftqueue.api.admin.Migrations.Phase;
+import io.quorate.raftqueue.api.catalog.MigrationParameter.Phase;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import java.util.Map;
 import java.util.Random;

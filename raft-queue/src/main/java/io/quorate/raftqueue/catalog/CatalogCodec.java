@@ -194,8 +194,7 @@ public final class CatalogCodec {
         CatalogOperation.DeleteExchange c = operation.getDeleteExchange();
         yield new DeleteExchange(c.getVhost(), c.getName(), c.getIfUnused());
       }
-      case DECLARE_QUEUE ->
-          QueueCommands.declaration(DefinitionCodec.decode(operation.getDeclareQueue()));
+      case DECLARE_QUEUE -> DefinitionCodec.decode(operation.getDeclareQueue()).toDeclaration();
       case PUT_QUEUE_ARGUMENTS -> {
         CatalogOperation.PutQueueArguments c = operation.getPutQueueArguments();
         yield new PutQueueArguments(c.getQueueId(), TableCodec.decode(c.getArguments()));

@@ -329,7 +329,7 @@ final class CatalogState {
     if (conflict != null) {
       return conflict;
     }
-    QueueDefinition after = QueueChanges.apply(before, command);
+    QueueDefinition after = command.applyTo(before);
     if (!after.equals(before)) {
       requireVhost(after.vhost()).routes().redefine(queue, after);
       policies = policies.renewed(); // afterwards, so that who sees it reads the new arguments

@@ -82,7 +82,7 @@ final class ChangeChecks {
       body = c.withoutPreviousArguments();
     }
     return body instanceof CatalogChange.ChangeQueue c
-        ? QueueChanges.normalize(c)
+        ? c.normalize()
         : state.withQueueType(body, defaultQueueType);
   }
 
@@ -181,8 +181,7 @@ final class ChangeChecks {
     }
     QueueDefinition queue = catalog.queue(change.id());
     if (queue != null) {
-      RequestCheck.require(
-          QueueCommands.declaration(queue.withArguments(change.to())), transformationProblem);
+      RequestCheck.require(queue.withArguments(change.to()).toDeclaration(), transformationProblem);
     }
   }
 

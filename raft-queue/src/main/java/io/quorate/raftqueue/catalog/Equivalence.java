@@ -1,11 +1,13 @@
 package io.quorate.raftqueue.catalog;
 
+import io.quorate.raftqueue.api.catalog.ChangeCommand;
 import io.quorate.raftqueue.api.catalog.FieldValues;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.TableValues;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +59,23 @@ final class Equivalence {
     return difference;
   }
 
+  /**
+   * The first difference with a command that ends all of them. A reply must not cut the command,
+   * because the rest could be valid and set a lower limit. So the values yield first, since the
+   * command has the received ones too.
+   */
+  Refused differenceWith(String command) {
+    Refused bare = Objects.requireNonNull(difference);
+    String advice = "; run: " + command;
+    return new Refused(
+        bare.reason(),
+        bare.text() + advice,
+        List.of(
+            headline(differing.get(0)) + advice,
+            bare.text() + "; see '" + ChangeCommand.NAME + " --help'",
+            bare.text()));
+  }
+
   /** The names of all properties and arguments that differ. */
   List<String> differing() {
     return differing;
@@ -65,9 +84,12 @@ final class Equivalence {
   private void refuse(String name, String text) {
     differing.add(name);
     if (difference == null) {
-      difference =
-          Refusals.precondition("inequivalent arg '" + name + "' for " + subject + ": " + text);
+      difference = Refusals.precondition(headline(name) + ": " + text);
     }
+  }
+
+  private String headline(String name) {
+    return "inequivalent arg '" + name + "' for " + subject;
   }
 
   /** As in RabbitMQ, the text has the type of a value only if the other side has no value. */

@@ -15,28 +15,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Applies a {@link ChangeQueue}, and suggests one to a refused declaration. */
+/** Checks a {@link ChangeQueue}, and suggests one to a refused declaration. */
 final class QueueChanges {
 
   static final Refused GONE = new Refused(Reason.NOT_FOUND, "the queue has been deleted");
 
   private QueueChanges() {}
-
-  /**
-   * The change as the log gets it. An argument that only has another form keeps its stored one, so
-   * that apply needs no rule about forms to see that a change is repeated.
-   */
-  static ChangeQueue normalize(ChangeQueue change) {
-    Map<String, Object> to = new LinkedHashMap<>(change.from());
-    for (String name : change.changedNames()) {
-      if (change.to().containsKey(name)) {
-        to.put(name, change.to().get(name));
-      } else {
-        to.remove(name);
-      }
-    }
-    return new ChangeQueue(change.id(), change.from(), to, change.isStrict());
-  }
 
   static Refused refusal(QueueDefinition queue, String obstacle) {
     return Refusals.precondition(
@@ -49,19 +33,6 @@ final class QueueChanges {
             || FieldValues.same(queue.arguments(), change.to())
         ? null
         : refusal(queue, "it was changed meanwhile; try again");
-  }
-
-  /** A repeated change keeps the previous arguments, which older programs still declare. */
-  static QueueDefinition apply(QueueDefinition queue, ChangeQueue change) {
-    boolean isRepeated = FieldValues.same(queue.arguments(), change.to());
-    if (isRepeated && (!change.isStrict() || queue.previousArguments() == null)) {
-      return queue;
-    }
-    return queue
-        .withArguments(isRepeated ? queue.arguments() : change.to())
-        .withFormer(
-            new QueueDefinition.Former(
-                queue.declaredArguments(), change.isStrict() ? null : queue.arguments()));
   }
 
   /**
@@ -81,11 +52,11 @@ final class QueueChanges {
   }
 
   /**
-   * The end of the text that refuses a declaration. Empty unless a change would let it pass.
+   * The command that would let a refused declaration pass; null if there is none.
    *
    * @param differing the properties and arguments in which it differs from the queue
    */
-  static String advice(
+  static @Nullable String commandFor(
       QueueDefinition queue,
       Collection<String> differing,
       DeclareQueue declaration,
@@ -94,7 +65,7 @@ final class QueueChanges {
     return level >= Release.LEVEL_5
             && verdict.refusal() == null
             && QueueChangeRules.obstacle(queue, differing) == null
-        ? ChangeCommand.advice(queue, differing, declaration.arguments())
-        : "";
+        ? ChangeCommand.ifExact(queue, differing, declaration.arguments())
+        : null;
   }
 }

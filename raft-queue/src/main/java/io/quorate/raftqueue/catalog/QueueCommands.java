@@ -44,9 +44,8 @@ final class QueueCommands {
                 == null)) {
       return new CommandResult.Accepted(new CatalogResult.Queue(current, false));
     }
-    return Refusals.precondition(
-        difference.text()
-            + QueueChanges.advice(current, present.differing(), command, verdict, level));
+    String change = QueueChanges.commandFor(current, present.differing(), command, verdict, level);
+    return change == null ? difference : present.differenceWith(change);
   }
 
   /** The queue beside which a new transit queue has to be; null for others, and at level 1. */
@@ -74,20 +73,6 @@ final class QueueCommands {
     QueueDestination ended =
         vhost.routes().queue(name.substring(0, name.length() - TransitQueue.END.length()));
     return ended != null && TransitQueue.source(ended.definition().arguments()) != null;
-  }
-
-  /** The command that declares a queue as it is. */
-  static DeclareQueue declaration(QueueDefinition queue) {
-    return new DeclareQueue(
-        queue.vhost(),
-        queue.name(),
-        queue.durable(),
-        queue.exclusive(),
-        queue.autoDelete(),
-        queue.owner(),
-        queue.ref().shard(),
-        queue.arguments(),
-        queue.previousArguments());
   }
 
   static QueueDefinition definition(DeclareQueue command, long id) {

@@ -171,7 +171,7 @@ final class Validity {
 
   private static @Nullable Refused checkArguments(QueueDefinition before, QueueDefinition after) {
     Refused refused = StreamArguments.checkChange(before, after);
-    return refused == null ? QueueArguments.check(QueueCommands.declaration(after)) : refused;
+    return refused == null ? QueueArguments.check(after.toDeclaration()) : refused;
   }
 
   private static @Nullable Refused checkQueue(DeclareQueue command, int level) {

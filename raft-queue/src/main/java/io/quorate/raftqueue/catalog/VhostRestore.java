@@ -41,7 +41,7 @@ final class VhostRestore {
     saved.exchanges().forEach(one -> state.apply(new CatalogChange.DeclareExchange(one), VALID));
     saved.queues().stream()
         .map(one -> one.withArguments(RestoreHold.without(one.arguments())))
-        .forEach(one -> state.apply(QueueCommands.declaration(one), VALID));
+        .forEach(one -> state.apply(one.toDeclaration(), VALID));
     saved.bindings().forEach(one -> state.apply(one.toBind(), VALID));
     saved.users().forEach(former -> grant(former, vhost.name(), state));
     for (ParameterDefinition parameter : saved.parameters()) {

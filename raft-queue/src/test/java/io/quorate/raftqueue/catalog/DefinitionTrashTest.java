@@ -117,7 +117,7 @@ class DefinitionTrashTest {
 
   /** A restored queue has another id. */
   private static Object withoutId(QueueDefinition queue) {
-    return QueueCommands.declaration(queue);
+    return queue.toDeclaration();
   }
 
   private Set<Object> definitions() {

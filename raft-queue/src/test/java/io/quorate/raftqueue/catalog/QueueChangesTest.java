@@ -281,7 +281,7 @@ class QueueChangesTest {
   @Test
   void aQueueThatIsBeingMigratedRefusesIt() {
     declare("q", Map.of());
-    for (Migrations.Phase phase : Migrations.Phase.values()) {
+    for (MigrationParameter.Phase phase : MigrationParameter.Phase.values()) {
       Object value =
           Map.of(MigrationParameter.PHASE, phase.name(), MigrationParameter.VHOSTS, List.of("/"));
       String name = Migrations.COMPONENT;

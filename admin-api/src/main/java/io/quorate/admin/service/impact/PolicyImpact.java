@@ -149,9 +149,7 @@ public final class PolicyImpact implements Definitions.Watcher {
   private static Optional<Lockout> lockoutBy(
       CatalogChange.ChangeQueue change, QueueDefinition queue) {
     Lockout.Builder lockout = Lockout.newBuilder().setVhost(queue.vhost()).setQueue(queue.name());
-    return Optional.of(QueueChange.describe(queue, change))
-        .filter(outcome -> outcome.hasForgottenArguments())
-        .map(outcome -> lockout.setArguments(outcome.getForgottenArguments()).build());
+    return QueueChange.forgottenBy(change, queue).map(one -> lockout.setArguments(one).build());
   }
 
   /** The impact, with the entries of the trash if the changes were made. */

@@ -1,5 +1,6 @@
 package io.quorate.admin.service.impact;
 
+import com.google.protobuf.Struct;
 import io.quorate.admin.Structs;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.ArgumentChange;
@@ -105,8 +106,7 @@ public record QueueChange(
             services.executor());
   }
 
-  static ChangeQueueResponse.Builder describe(QueueDefinition queue, ChangeQueue change) {
-    boolean isStrict = change.isStrict();
+  private static ChangeQueueResponse.Builder describe(QueueDefinition queue, ChangeQueue change) {
     ChangeQueueResponse.Builder response = ChangeQueueResponse.newBuilder();
     for (String one : change.changedNames()) {
       ArgumentChange.Builder entry = response.addChangesBuilder().setName(one);
@@ -117,17 +117,21 @@ public record QueueChange(
         entry.setTo(Structs.value(change.to().get(one)));
       }
     }
-    Map<String, Object> before = queue.previousArguments();
-    Map<String, Object> after = response.getChangesCount() == 0 ? before : change.from();
-    if (after != null && !isStrict) {
-      response.setPreviousArguments(Structs.of(after));
+    Map<String, Object> previous = change.normalize().applyTo(queue).previousArguments();
+    if (previous != null) {
+      response.setPreviousArguments(Structs.of(previous));
     }
-    if (before != null
-        && (isStrict || response.getChangesCount() > 0)
-        && !ArgumentForms.differing(before, change.to()).isEmpty()) {
-      response.setForgottenArguments(Structs.of(before));
-    }
+    forgottenBy(change, queue).ifPresent(response::setForgottenArguments);
     return response;
+  }
+
+  /** The arguments with which the queue can be declared before a change, but not after it. */
+  static Optional<Struct> forgottenBy(ChangeQueue change, QueueDefinition queue) {
+    QueueDefinition changed = change.normalize().applyTo(queue);
+    return Optional.ofNullable(queue.previousArguments())
+        .filter(before -> !before.equals(changed.previousArguments()))
+        .filter(before -> !ArgumentForms.differing(before, changed.arguments()).isEmpty())
+        .map(Structs::of);
   }
 
   /**

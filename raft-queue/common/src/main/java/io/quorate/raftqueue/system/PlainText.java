@@ -37,6 +37,11 @@ public final class PlainText {
     return (text.startsWith("-") ? "-- " : "") + shellWord(text);
   }
 
+  /** The option of a command for a virtual host, after a space; empty for the default one. */
+  public static String vhostOption(String vhost) {
+    return vhost.equals("/") ? "" : " --vhost=" + shellWord(vhost);
+  }
+
   /** A string of JSON, with its quotation marks. A parser gets the text back. */
   public static String json(String text) {
     StringBuilder quoted = new StringBuilder(text.length() + 16).append('"');

@@ -62,7 +62,7 @@ public final class TrashText {
             entries.size() == 1 ? "entry " + any.getId() : entries.size() + " other entries",
             entries.stream().map(TrashEntry::getCause).distinct().collect(Collectors.joining(", ")),
             any.getVhostDeleted() ? " --deleted-vhost" : "",
-            any.getVhost().equals("/") ? "" : " --vhost=" + PlainText.shellWord(any.getVhost()),
+            PlainText.vhostOption(any.getVhost()),
             PlainText.shellOperand(any.getQueue()));
   }
 

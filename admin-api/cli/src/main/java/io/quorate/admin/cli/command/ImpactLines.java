@@ -2,6 +2,7 @@ package io.quorate.admin.cli.command;
 
 import static io.quorate.raftqueue.system.PlainText.shellOperand;
 import static io.quorate.raftqueue.system.PlainText.shellWord;
+import static io.quorate.raftqueue.system.PlainText.vhostOption;
 
 import io.quorate.admin.Structs;
 import io.quorate.admin.cli.client.AdminClient;
@@ -178,10 +179,5 @@ public final class ImpactLines {
     return value instanceof Double fraction
         ? BigDecimal.valueOf(fraction).toPlainString()
         : String.valueOf(value);
-  }
-
-  /** With a leading space, and empty for the default virtual host. */
-  public static String vhostOption(String vhost) {
-    return vhost.equals("/") ? "" : " --vhost=" + shellWord(vhost);
   }
 }

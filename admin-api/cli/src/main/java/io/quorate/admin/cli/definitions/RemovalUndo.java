@@ -79,7 +79,7 @@ final class RemovalUndo {
 
   private static String binding(DefinitionDifference one) {
     StringBuilder command = new StringBuilder("quorate binding add");
-    command.append(ImpactLines.vhostOption(one.getVhost()));
+    command.append(PlainText.vhostOption(one.getVhost()));
     command.append(one.getToExchange() ? " --to-exchange" : "");
     for (Map.Entry<String, Value> argument : fields(one, "arguments.").getFieldsMap().entrySet()) {
       String name = argument.getKey();

@@ -1,9 +1,9 @@
 package io.quorate.raftqueue.api.admin;
 
 import io.quorate.raftqueue.api.catalog.MigrationParameter;
+import io.quorate.raftqueue.api.catalog.MigrationParameter.Phase;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -72,22 +72,6 @@ public interface Migrations {
 
     /** Starts the migration, or continues it with these addresses. Call it after the import. */
     CompletableFuture<Void> begin();
-  }
-
-  enum Phase {
-    RUNNING,
-    FINISHING,
-    ABORTING,
-    FINISHED,
-    ABORTED;
-
-    public boolean isOver() {
-      return this == FINISHED || this == ABORTED;
-    }
-
-    public String label() {
-      return name().toLowerCase(Locale.ROOT);
-    }
   }
 
   /** What the end of a migration does not wait for. */

@@ -1,6 +1,8 @@
 package io.quorate.raftqueue.api.catalog;
 
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -40,5 +42,21 @@ public final class ArgumentForms {
                     || !FieldValues.same(left.get(name), right.get(name)))
         .sorted()
         .toList();
+  }
+
+  /**
+   * The arguments with the named ones as another table has them, or without those that it lacks.
+   */
+  public static Map<String, Object> replace(
+      Map<String, Object> arguments, Collection<String> names, Map<String, Object> others) {
+    Map<String, Object> replaced = new LinkedHashMap<>(arguments);
+    for (String name : names) {
+      if (others.containsKey(name)) {
+        replaced.put(name, others.get(name));
+      } else {
+        replaced.remove(name);
+      }
+    }
+    return replaced;
   }
 }

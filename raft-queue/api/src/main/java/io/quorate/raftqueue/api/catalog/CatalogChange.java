@@ -87,6 +87,27 @@ public sealed interface CatalogChange {
     public List<String> changedNames() {
       return ArgumentForms.differing(from, to);
     }
+
+    /**
+     * The change as the log gets it. An argument that only has another form keeps its stored one,
+     * so that {@link #applyTo} needs no rule about forms to see that a change is repeated.
+     */
+    public ChangeQueue normalize() {
+      return new ChangeQueue(id, from, ArgumentForms.replace(from, changedNames(), to), isStrict);
+    }
+
+    /** A repeated change keeps the previous arguments, which older programs still declare. */
+    public QueueDefinition applyTo(QueueDefinition queue) {
+      boolean isRepeated = FieldValues.same(queue.arguments(), to);
+      if (isRepeated && (!isStrict || queue.previousArguments() == null)) {
+        return queue;
+      }
+      return queue
+          .withArguments(isRepeated ? queue.arguments() : to)
+          .withFormer(
+              new QueueDefinition.Former(
+                  queue.declaredArguments(), isStrict ? null : queue.arguments()));
+    }
   }
 
   /**

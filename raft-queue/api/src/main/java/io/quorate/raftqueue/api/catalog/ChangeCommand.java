@@ -3,7 +3,6 @@ package io.quorate.raftqueue.api.catalog;
 import io.quorate.raftqueue.system.PlainText;
 import java.math.BigDecimal;
 import java.util.Collection;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -11,9 +10,7 @@ import org.jspecify.annotations.Nullable;
 /** Writes the line {@code quorate queue change …} that a user can paste into a shell. */
 public final class ChangeCommand {
 
-  private static final String NAME = "quorate queue change";
-  private static final String ADVICE = "; run: ";
-  private static final String VALUES = ": received ";
+  public static final String NAME = "quorate queue change";
 
   /** The command line sends numbers as doubles. */
   private static final long MAX_INTEGER = 999_999_999_999_999L;
@@ -27,10 +24,7 @@ public final class ChangeCommand {
    */
   public static String of(
       QueueDefinition queue, Collection<String> names, Map<String, Object> arguments) {
-    StringBuilder options = new StringBuilder();
-    if (!queue.vhost().equals("/")) {
-      options.append(" --vhost=").append(PlainText.shellWord(queue.vhost()));
-    }
+    StringBuilder options = new StringBuilder(PlainText.vhostOption(queue.vhost()));
     for (String name : new TreeSet<>(names)) {
       options.append(' ').append(option(name, arguments.get(name)));
     }
@@ -55,18 +49,15 @@ public final class ChangeCommand {
         + PlainText.shellWord(text);
   }
 
-  /**
-   * What the refusal of a declaration ends with. Empty if no command that can be typed would give
-   * the queue exactly these values.
-   */
-  public static String advice(
+  /** As {@link #of}; null if no command that can be typed would set exactly these values. */
+  public static @Nullable String ifExact(
       QueueDefinition queue, Collection<String> names, Map<String, Object> arguments) {
     String command = of(queue, names, arguments);
     boolean isExact =
         names.stream()
             .filter(arguments::containsKey)
             .allMatch(name -> canBeTyped(name, arguments.get(name)));
-    return isExact && PlainText.printable(command).equals(command) ? ADVICE + command : "";
+    return isExact && PlainText.printable(command).equals(command) ? command : null;
   }
 
   private static boolean canBeTyped(String name, @Nullable Object value) {
@@ -77,21 +68,5 @@ public final class ChangeCommand {
     return value instanceof String
         || value instanceof Boolean
         || (row != null && row.validValues().type() == Double.class); // its forms count as equal
-  }
-
-  /**
-   * The forms of any error text for a reply of limited size, the best first. A command must not be
-   * cut, because the rest could be valid and set a lower limit. The values of the first difference
-   * yield to the command, which has the received ones too.
-   */
-  public static List<String> formsOf(String error) {
-    int start = error.indexOf(ADVICE + NAME);
-    if (start < 0) {
-      return List.of(error);
-    }
-    String bare = error.substring(0, start);
-    int values = bare.indexOf(VALUES);
-    String brief = values < 0 ? error : bare.substring(0, values) + error.substring(start);
-    return List.of(error, brief, bare + "; see '" + NAME + " --help'", bare);
   }
 }

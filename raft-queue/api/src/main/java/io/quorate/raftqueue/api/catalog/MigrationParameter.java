@@ -1,8 +1,9 @@
 package io.quorate.raftqueue.api.catalog;
 
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What the catalog itself reads of the parameter in which a migration is stored. */
@@ -14,7 +15,22 @@ public final class MigrationParameter {
   public static final String PHASE = "phase";
   public static final String VHOSTS = "vhosts";
 
-  private static final Set<String> LAST_PHASES = Set.of("FINISHED", "ABORTED");
+  /** The parameter has the name of one of these. */
+  public enum Phase {
+    RUNNING,
+    FINISHING,
+    ABORTING,
+    FINISHED,
+    ABORTED;
+
+    public boolean isOver() {
+      return this == FINISHED || this == ABORTED;
+    }
+
+    public String label() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
 
   private MigrationParameter() {}
 
@@ -24,6 +40,7 @@ public final class MigrationParameter {
         && stored.value() instanceof Map<?, ?> value
         && value.get(VHOSTS) instanceof List<?> vhosts
         && vhosts.contains(vhost)
-        && !LAST_PHASES.contains(String.valueOf(value.get(PHASE)));
+        && Stream.of(Phase.values())
+            .noneMatch(one -> one.isOver() && one.name().equals(value.get(PHASE)));
   }
 }

@@ -63,6 +63,20 @@ public record QueueDefinition(
     return former == null ? null : former.previous();
   }
 
+  /** The change that declares it as it is. */
+  public CatalogChange.DeclareQueue toDeclaration() {
+    return new CatalogChange.DeclareQueue(
+        vhost,
+        name,
+        durable,
+        exclusive,
+        autoDelete,
+        owner,
+        ref.shard(),
+        arguments,
+        previousArguments());
+  }
+
   public QueueDefinition withShard(int shard) {
     QueueRef moved = new QueueRef(ref.id(), shard);
     return new QueueDefinition(

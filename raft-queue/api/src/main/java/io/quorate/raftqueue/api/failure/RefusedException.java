@@ -1,5 +1,6 @@
 package io.quorate.raftqueue.api.failure;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -34,10 +35,16 @@ public final class RefusedException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
   private final Reason reason;
+  private final transient List<String> shorterTexts;
 
   public RefusedException(Reason reason, String text) {
+    this(reason, text, List.of());
+  }
+
+  public RefusedException(Reason reason, String text, List<String> shorterTexts) {
     super(text, null, false, false);
     this.reason = reason;
+    this.shorterTexts = shorterTexts;
   }
 
   public static RefusedException noQueue(String name, String vhost) {
@@ -89,5 +96,10 @@ public final class RefusedException extends RuntimeException {
 
   public Reason reason() {
     return reason;
+  }
+
+  /** The texts for a reply that has no room for the whole message, the best first. */
+  public List<String> shorterTexts() {
+    return shorterTexts;
   }
 }

@@ -40,9 +40,6 @@ public record UnaskedRemoval(
 
   private String restoreCommand() {
     return "quorate trash restore --all --cause %s%s %s"
-        .formatted(
-            cause.label(),
-            vhost.equals("/") ? "" : " --vhost=" + PlainText.shellWord(vhost),
-            PlainText.shellOperand(queue));
+        .formatted(cause.label(), PlainText.vhostOption(vhost), PlainText.shellOperand(queue));
   }
 }
