@@ -33,7 +33,7 @@ public record Differences(List<DefinitionDifference> listed, int omitted) {
 
   /** Where the room does not suffice, a reviewer needs the earlier ones more. */
   private static final List<Action> BY_WEIGHT =
-      List.of(Action.REMOVE, Action.DIFFER, Action.RENEW, Action.CHANGE, Action.ADD);
+      List.of(Action.REMOVE, Action.DIFFER, Action.CHANGE, Action.ADD);
 
   /**
    * @param maxBytes of the listed messages

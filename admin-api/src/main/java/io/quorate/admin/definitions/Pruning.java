@@ -39,6 +39,9 @@ final class Pruning {
   private static final String UNDESCRIBED =
       "it cannot be pruned by a file that has nothing in it: expected a queue, an exchange, a binding or a policy";
 
+  private static final String UNBOUND =
+      "it is auto-delete and would go with its last binding, but the file has it; give it a binding in the file, or take it out of the file";
+
   /**
    * @param isChosen whether a definition is removed if the file lacks it
    * @param endsOf as {@link Bridges#localEnds}
@@ -62,7 +65,6 @@ final class Pruning {
   private final Map<Resource, Definition> users = new HashMap<>();
 
   private final Set<Resource> removed = new HashSet<>();
-  private final Set<Resource> renewed = new HashSet<>();
   private final Set<Definition.Key> unbound = new HashSet<>();
   private final List<Step> steps = new ArrayList<>();
 
@@ -96,12 +98,11 @@ final class Pruning {
   List<Step> steps() {
     lacking.stream().filter(one -> !isUnwanted(one)).forEach(this::noteTargets);
     chooseResources();
-    Set<Resource> sources = chooseBindings();
-    renew(removeUnused(sources));
+    removeUnused(chooseBindings());
     for (Definition one : lacking) {
       BindingDefinition binding = one.binding();
       PolicyDefinition policy = one.policy();
-      if (binding != null && goesWithItsEnd(binding)) {
+      if (binding != null && hasRemovedEnd(binding)) {
         steps.add(Step.removal(one, null)); // the trash keeps it with that end
       } else if (binding != null && unbound.contains(one.key())) {
         steps.add(Step.removal(one, binding.toUnbind()));
@@ -249,12 +250,6 @@ final class Pruning {
         || removed.contains(Resource.destinationOf(binding));
   }
 
-  /** An exchange that is renewed must have vanished before the queues are deleted. */
-  private boolean goesWithItsEnd(BindingDefinition binding) {
-    return hasRemovedEnd(binding)
-        && !(binding.toQueue() && renewed.contains(Resource.sourceOf(binding)));
-  }
-
   private void noteStaying(Definition one, BindingDefinition binding) {
     outgoing.merge(Resource.sourceOf(binding), 1, Integer::sum);
     if (binding.toExchange()) {
@@ -265,16 +260,13 @@ final class Pruning {
   /**
    * An auto-delete exchange would vanish with its last binding. The plan removes it, so that a diff
    * shows it and the trash keeps it.
-   *
-   * @return those of them that the file has
    */
-  private Deque<Resource> removeUnused(Set<Resource> sources) {
-    Deque<Resource> needed = new ArrayDeque<>();
+  private void removeUnused(Set<Resource> sources) {
     Deque<Resource> unused = new ArrayDeque<>(sources.stream().filter(this::vanishes).toList());
     for (Resource next = unused.poll(); next != null; next = unused.poll()) {
       Definition user = users.get(next);
       if (isInFile(next)) {
-        needed.add(next);
+        steps.add(Step.refusal(definitionOf(next), UNBOUND));
       } else if (user == null) {
         removed.add(next);
         detach(next, unused);
@@ -282,28 +274,17 @@ final class Pruning {
         refuse(definitionOf(next), "it would go with its last binding", user);
       }
     }
-    return needed;
   }
 
-  private void renew(Deque<Resource> vanishing) {
-    for (Resource next = vanishing.poll(); next != null; next = vanishing.poll()) {
-      renewed.add(next);
-      steps.add(Step.of(Step.Action.RENEW, definitionOf(next), null));
-      detach(next, vanishing).forEach(one -> steps.add(Step.of(Step.Action.RENEW, one, null)));
-    }
-  }
-
-  /** Returns the bindings to an exchange, and adds the sources that vanish without them. */
-  private List<Definition> detach(Resource exchange, Deque<Resource> vanishing) {
-    List<Definition> bindings = incoming.getOrDefault(exchange, List.of());
-    for (Definition one : bindings) {
+  /** Adds the sources that vanish without their bindings to an exchange. */
+  private void detach(Resource exchange, Deque<Resource> vanishing) {
+    for (Definition one : incoming.getOrDefault(exchange, List.of())) {
       Resource source = Resource.sourceOf(Objects.requireNonNull(one.binding()));
       outgoing.merge(source, -1, Integer::sum);
       if (vanishes(source)) {
         vanishing.add(source);
       }
     }
-    return bindings;
   }
 
   private boolean vanishes(Resource source) {

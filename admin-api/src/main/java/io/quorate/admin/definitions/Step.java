@@ -29,8 +29,6 @@ record Step(
     /** A queue or an exchange exists with other properties, and stays as it is. */
     DIFFER,
     REMOVE,
-    /** An auto-delete exchange goes with its last binding, so it is declared and bound again. */
-    RENEW,
     /** The file contradicts itself. */
     REFUSE
   }
@@ -54,9 +52,6 @@ record Step(
     REMOVED_BINDINGS,
     /** They precede their queues, so that each has an entry of its own in the trash. */
     REMOVED_EXCHANGES,
-    /** Publishers miss them meanwhile, so they do not wait for the leaders of removed queues. */
-    RENEWED_EXCHANGES,
-    RENEWED_BINDINGS,
     REMOVED_QUEUES,
     REMOVED_POLICIES
   }
@@ -85,20 +80,19 @@ record Step(
 
   Stage stage() {
     boolean isRemoval = action == Action.REMOVE;
-    boolean isRenewal = action == Action.RENEW;
     return switch (definition.kind()) {
       case VHOSTS -> Stage.VHOSTS;
       case POLICIES -> isRemoval ? Stage.REMOVED_POLICIES : Stage.POLICIES;
       case EXCHANGES ->
           isRemoval
               ? Stage.REMOVED_EXCHANGES
-              : isRenewal ? Stage.RENEWED_EXCHANGES : Stage.EXCHANGES;
+              : Stage.EXCHANGES;
       case QUEUES ->
           isRemoval
               ? Stage.REMOVED_QUEUES
               : action == Action.CHANGE ? Stage.CHANGED_QUEUES : Stage.QUEUES;
       case BINDINGS ->
-          isRemoval ? Stage.REMOVED_BINDINGS : isRenewal ? Stage.RENEWED_BINDINGS : Stage.BINDINGS;
+          isRemoval ? Stage.REMOVED_BINDINGS : Stage.BINDINGS;
       case USERS -> isDemotion() ? Stage.DEMOTED_USERS : Stage.USERS;
       case PARAMETERS -> Stage.PARAMETERS;
     };

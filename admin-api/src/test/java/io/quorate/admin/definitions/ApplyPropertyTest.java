@@ -199,6 +199,14 @@ class ApplyPropertyTest {
               "!'name': 'e" + number + "'",
               "!'type': '" + (number % 2 == 0 ? "topic" : "fanout") + "'",
               "!'auto_delete': " + (number > 1)));
+      if (number > 1) { // a prune is refused that would leave it without a binding
+        bindings.add(
+            table(
+                in,
+                "!'source': 'e" + number + "'",
+                "!'destination': 'amq.direct', 'destination_type': 'exchange'",
+                "'routing_key': 'k#'"));
+      }
     }
 
     private void addQueue(String in, int number) {

@@ -200,7 +200,7 @@ class PlannerTest {
   }
 
   @Test
-  void anAutoDeleteExchangeIsBackBeforeTheFirstQueueIsDeleted() {
+  void anAutoDeleteExchangeOfTheFileKeepsItsLastBinding() {
     String exchange = "'exchanges': [{$, 'name': 'e', 'type': 'topic', 'auto_delete': true}]";
     target.apply(
         file(
@@ -208,12 +208,14 @@ class PlannerTest {
             "'queues': [{$, 'name': 'q'}]",
             "'bindings': [{$, 'source': 'e', 'destination': 'q'}]"),
         null);
-    DefinitionsDiff diff = target.diff(file(exchange), ALL);
+    String bound =
+        file(exchange, "'bindings': [{$, 'source': 'e', 'destination': 'amq.topic', 'destination_type': 'exchange'}]");
 
-    assertThat(steps(diff))
-        .containsExactly("remove binding q", "renew exchange e", "remove queue q");
-    assertThat(diff.getDifferences(0).getIsImplied()).isFalse();
-    target.apply(file(exchange), ALL).assertEqualTo(file(exchange), ALL);
+    assertThat(target.diff(file(exchange), ALL).getRefusedList())
+        .singleElement()
+        .asString()
+        .startsWith("exchange 'e' in vhost '/': it is auto-delete and would go");
+    target.apply(bound, ALL).assertEqualTo(bound, ALL);
   }
 
   @Test

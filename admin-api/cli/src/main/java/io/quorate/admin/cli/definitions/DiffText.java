@@ -45,7 +45,6 @@ final class DiffText {
     switch (one.getAction()) {
       case "add" -> print(one, "+ ", Colour.GREEN, out);
       case "remove" -> print(one, "- ", Colour.RED, out);
-      case "renew" -> print(one, "* ", Colour.YELLOW, out);
       case "change" -> print(one, "~ ", Colour.YELLOW, out);
       default -> print(one, "! ", Colour.MAGENTA, out);
     }
@@ -58,14 +57,11 @@ final class DiffText {
       String next = field.hasNewValue() ? text(field.getNewValue()) : "(none)";
       String values =
           switch (one.getAction()) {
-            case "add", "renew" -> next;
+            case "add" -> next;
             case "remove" -> old;
             default -> old + " -> " + next;
           };
       Screen.println(out, Colour.PLAIN, "    " + field.getName() + ": " + values);
-    }
-    if (one.getAction().equals("renew")) {
-      Screen.println(out, colour, "    it vanishes for a moment, and is declared again");
     }
   }
 
