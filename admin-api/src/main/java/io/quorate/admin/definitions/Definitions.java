@@ -256,6 +256,6 @@ public final class Definitions {
     List<Step> steps = Planner.plan(present, wanted, goal);
     Omissions omissions = new Omissions(catalog, report, reader, wanted);
     List<Step> passed = new Trial(catalog, report, omissions, goal).run(steps, changes);
-    return new Plan(report, FallbackRoutes.putFirst(passed, present, goal));
+    return new Plan(report, MovedSettings.putAfterQueues(FallbackRoutes.putFirst(passed, present, goal)));
   }
 }

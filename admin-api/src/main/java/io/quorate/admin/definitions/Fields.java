@@ -1,10 +1,9 @@
 package io.quorate.admin.definitions;
 
-import java.util.HashMap;
-import io.quorate.raftqueue.api.catalog.ArgumentForms;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonPrimitive;
+import io.quorate.raftqueue.api.catalog.ArgumentForms;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
@@ -14,6 +13,7 @@ import io.quorate.raftqueue.api.catalog.QueueType;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.rights.PasswordHash;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class Fields {
 
   static final String ARGUMENT = "arguments.";
+  static final String SETTING = "definition.";
 
   private static final String PASSWORD = "password";
   private static final String VALUE = "value";
@@ -55,7 +56,8 @@ final class Fields {
       put("auto_delete", c.autoDelete());
       put("exclusive", c.exclusive() ? Boolean.TRUE : null);
       putAll(ARGUMENT, c.arguments());
-      ArgumentForms.comparable(c.arguments()).forEach((key, form) -> forms.put(ARGUMENT + key, toJson(form)));
+      ArgumentForms.comparable(c.arguments())
+          .forEach((key, form) -> forms.put(ARGUMENT + key, toJson(form)));
     } else if (change instanceof CatalogChange.DeclareExchange c) {
       read(c.exchange());
     } else if (change instanceof CatalogChange.Bind c) {
@@ -84,7 +86,7 @@ final class Fields {
     put("pattern", policy.pattern());
     put("apply-to", policy.appliesTo());
     put("priority", policy.priority());
-    putAll("definition.", policy.settings());
+    putAll(SETTING, policy.settings());
   }
 
   private void read(VhostDefinition vhost) {
@@ -140,8 +142,7 @@ final class Fields {
 
   private void putAll(String prefix, Map<?, ?> table) {
     new TreeMap<Object, @Nullable Object>(table)
-        .forEach(
-            (key, value) -> values.put(prefix + key, toJson(value)));
+        .forEach((key, value) -> values.put(prefix + key, toJson(value)));
   }
 
   private static JsonElement toJson(@Nullable Object value) {

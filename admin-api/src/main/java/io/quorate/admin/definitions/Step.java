@@ -35,7 +35,8 @@ record Step(
 
   /**
    * The steps of a stage need those of the earlier stages. All additions precede all removals. An
-   * apply sends the {@link FallbackRoutes} before its policies.
+   * apply sends the {@link FallbackRoutes} before its policies, and the policies of {@link
+   * MovedSettings} after its changed queues.
    */
   enum Stage {
     VHOSTS,
@@ -83,16 +84,12 @@ record Step(
     return switch (definition.kind()) {
       case VHOSTS -> Stage.VHOSTS;
       case POLICIES -> isRemoval ? Stage.REMOVED_POLICIES : Stage.POLICIES;
-      case EXCHANGES ->
-          isRemoval
-              ? Stage.REMOVED_EXCHANGES
-              : Stage.EXCHANGES;
+      case EXCHANGES -> isRemoval ? Stage.REMOVED_EXCHANGES : Stage.EXCHANGES;
       case QUEUES ->
           isRemoval
               ? Stage.REMOVED_QUEUES
               : action == Action.CHANGE ? Stage.CHANGED_QUEUES : Stage.QUEUES;
-      case BINDINGS ->
-          isRemoval ? Stage.REMOVED_BINDINGS : Stage.BINDINGS;
+      case BINDINGS -> isRemoval ? Stage.REMOVED_BINDINGS : Stage.BINDINGS;
       case USERS -> isDemotion() ? Stage.DEMOTED_USERS : Stage.USERS;
       case PARAMETERS -> Stage.PARAMETERS;
     };

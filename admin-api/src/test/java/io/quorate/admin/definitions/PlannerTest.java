@@ -200,6 +200,27 @@ class PlannerTest {
   }
 
   @Test
+  void aPolicyKeepsASettingUntilTheQueueHasItAsAnArgument() {
+    String both =
+        file(
+            "'policies': [{$, 'name': 'p', 'pattern': '^q', 'definition': {%s}}]",
+            "'queues': [{$, 'name': 'q', 'arguments': {%s}}]");
+    String ttl = "'x-message-ttl': 1";
+    target.apply(both.formatted("'max-length': 9, 'message-ttl': 1", ""), null);
+    String moved = both.formatted("'max-length': 9", ttl);
+
+    assertThat(steps(target.diff(both.formatted("'dead-letter-exchange': ''", ttl), null)))
+        .as("the argument may need what the policy gets")
+        .containsExactly("change policy p", "change queue q");
+    assertThat(steps(target.diff(both.formatted("'message-ttl': 1", "'x-expires': 9"), null)))
+        .as("the lost key does not move")
+        .containsExactly("change policy p", "change queue q");
+    assertThat(steps(target.diff(moved, null)))
+        .containsExactly("change queue q", "change policy p");
+    target.apply(moved, null).assertEqualTo(moved, null);
+  }
+
+  @Test
   void anAutoDeleteExchangeOfTheFileKeepsItsLastBinding() {
     String exchange = "'exchanges': [{$, 'name': 'e', 'type': 'topic', 'auto_delete': true}]";
     target.apply(
@@ -209,7 +230,9 @@ class PlannerTest {
             "'bindings': [{$, 'source': 'e', 'destination': 'q'}]"),
         null);
     String bound =
-        file(exchange, "'bindings': [{$, 'source': 'e', 'destination': 'amq.topic', 'destination_type': 'exchange'}]");
+        file(
+            exchange,
+            "'bindings': [{$, 'source': 'e', 'destination': 'amq.topic', 'destination_type': 'exchange'}]");
 
     assertThat(target.diff(file(exchange), ALL).getRefusedList())
         .singleElement()
