@@ -149,7 +149,7 @@ public final class Definitions {
       Reader file, Options options, Consumer<Progress> onProgress, Watcher watcher) {
     return broker
         .refreshCatalog()
-        .thenApplyAsync(refreshed -> plan(file, options.vhost(), false, null), executor)
+        .thenApplyAsync(refreshed -> plan(file, options.vhost(), Planner.Goal.IMPORT), executor)
         .thenComposeAsync(plan -> runImport(plan, options, onProgress, watcher), executor);
   }
 
@@ -197,7 +197,8 @@ public final class Definitions {
     return broker
         .refreshCatalog()
         .thenApplyAsync(
-            refreshed -> plan(file, vhost, true, prune == null ? null : patternOf(prune)),
+            refreshed ->
+                plan(file, vhost, Planner.Goal.apply(prune == null ? null : scopeOf(prune))),
             executor);
   }
 
@@ -213,7 +214,7 @@ public final class Definitions {
     return new StepSender(changes, bridges, "apply", condition, onProgress).send(plan);
   }
 
-  private static NamePattern patternOf(String prune) {
+  private Pruning.Scope scopeOf(String prune) {
     String problem =
         prune.isEmpty()
             ? "expected a regular expression, got an empty text"
@@ -221,17 +222,16 @@ public final class Definitions {
     if (problem != null) {
       throw new RefusedException(Reason.COMMAND_INVALID, "invalid pattern to prune: " + problem);
     }
-    return NamePattern.of(prune);
+    return new Pruning.Scope(NamePattern.of(prune), bridges::localEnds);
   }
 
-  private Plan plan(
-      Reader file, @Nullable String vhost, boolean isApply, @Nullable NamePattern prune) {
+  private Plan plan(Reader file, @Nullable String vhost, Planner.Goal asked) {
     requireVhost(vhost);
     ImportReport report = new ImportReport();
     DefinitionsReader reader = new DefinitionsReader(broker, bridges, vhost, report);
     List<Definition> wanted;
     try {
-      wanted = reader.read(file, isApply);
+      wanted = reader.read(file, asked.isApply());
     } catch (IOException | IllegalArgumentException e) {
       throw new RefusedException(Reason.COMMAND_INVALID, String.valueOf(e.getMessage()));
     }
@@ -244,18 +244,13 @@ public final class Definitions {
     }
     // What the reader has refused would look as if the file lacked it.
     Planner.Goal goal =
-        new Planner.Goal(
-            isApply,
-            prune == null || !report.refused().isEmpty()
-                ? null
-                : new Pruning.Scope(
-                    key -> vhosts.contains(key.vhost()) && prune.isFoundIn(key.name()),
-                    bridges::localEnds));
+        report.refused().isEmpty() ? asked : new Planner.Goal(asked.isApply(), null);
     Catalog catalog = broker.catalog();
     List<Definition> present = Definition.allOf(catalog, vhosts);
     List<Step> steps = Planner.plan(present, wanted, goal);
     Omissions omissions = new Omissions(catalog, report, reader, wanted);
     List<Step> passed = new Trial(catalog, report, omissions, goal).run(steps, changes);
-    return new Plan(report, MovedSettings.putAfterQueues(FallbackRoutes.putFirst(passed, present, goal)));
+    return new Plan(
+        report, MovedSettings.putAfterQueues(FallbackRoutes.putFirst(passed, present, goal)));
   }
 }

@@ -1,12 +1,6 @@
 package io.quorate.admin.definitions;
 
 import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
-import com.google.gson.Strictness;
-import com.google.gson.stream.JsonReader;
-import com.google.gson.stream.JsonToken;
 import io.quorate.admin.definitions.Definition.Resource;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.access.QueueDeclarations;
@@ -27,8 +21,6 @@ import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.problems.Slip;
 import java.io.IOException;
 import java.io.Reader;
-import java.io.StringReader;
-import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -40,12 +32,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a file with definitions, and makes the changes of the catalog from it. What Quorate does
- * not have is reported. For one file.
+ * Makes the changes of the catalog from the items in the {@link Sections} of a file. What Quorate
+ * does not have is reported. For one file.
  *
  * <p>Source of the format: the exports of RabbitMQ 3.10 and 4.2, and {@code rabbit_definitions}.
  */
@@ -59,10 +50,6 @@ final class DefinitionsReader {
   /** Without a virtual host in the files of a single one. */
   private static final Set<String> OF_VHOSTS =
       Set.of("parameters", "policies", "queues", "exchanges", "bindings");
-
-  /** Sections that restrict other definitions: without one of their items the rest means more. */
-  private static final Set<String> RESTRICTING =
-      Set.of("vhosts", "topic_permissions", "parameters", "policies");
 
   /** Why a file cannot declare the queues and exchanges of these owners. */
   private static final Map<Owner, String> LEFT_OUT =
@@ -78,17 +65,9 @@ final class DefinitionsReader {
   private final ParametersReader parameters;
   private final @Nullable String vhost;
   private final ImportReport report;
-  private final KnownFields fields;
+  private final Sections sections;
   private final List<Definition> definitions = new ArrayList<>();
   private final Map<String, VhostDefinition> vhosts = new LinkedHashMap<>();
-
-  /** Small sections, which refer to each other, in the order in which they are handled. */
-  private final Map<String, List<Placed>> later = new HashMap<>();
-
-  private record Placed(JsonItem item, int index, int line) {}
-
-  /** Where the item begins that is being read. */
-  private int line;
 
   /** The queues that are classic by their key "type" only, by virtual host and name. */
   private final Map<List<String>, QueueItem> classicQueues = new HashMap<>();
@@ -96,11 +75,6 @@ final class DefinitionsReader {
   /** The exchanges and queues of the file that are not among its definitions. */
   private final Set<Resource> leftOut = new HashSet<>();
 
-  /** The first field of the top level that is unknown and no near miss, as a refusal. */
-  private @Nullable String unknownField;
-
-  private String version = "";
-  private String product = "";
   private int ofOtherVhosts;
   private int globalParameters;
   private boolean isOfOneVhost;
@@ -114,7 +88,7 @@ final class DefinitionsReader {
     this.parameters = new ParametersReader(broker.catalog(), bridges, report);
     this.vhost = vhost;
     this.report = report;
-    this.fields = new KnownFields(report);
+    this.sections = new Sections(report, this::readItem, this::warnOfOrigin);
   }
 
   /**
@@ -127,35 +101,28 @@ final class DefinitionsReader {
    */
   List<Definition> read(Reader file, boolean isApply) throws IOException {
     this.isApply = isApply;
-    StringWriter whole = new StringWriter();
-    file.transferTo(whole);
-    String text = whole.toString();
-    JsonReader in = new JsonReader(new StringReader(text)); // it skips a byte order mark
-    in.setStrictness(Strictness.STRICT);
-    try {
-      readSections(in);
-    } catch (JsonParseException | IllegalStateException | IOException e) {
-      throw new IllegalArgumentException(
-          "this is no file with definitions: expected a JSON object, got an error in "
-              + JsonSyntax.explain(text, e),
-          e);
-    }
+    sections.read(file);
     if (isApply) {
-      requireUnambiguous(text);
+      sections.requireUnambiguous();
       ClientDefinitions.removeFrom(definitions, broker.catalog(), report);
     }
-    forLater("vhosts", this::readVhost);
+    sections.readKept("vhosts", this::readVhost);
     if (vhost != null && lacksRuleOfWriter(known(vhost))) {
       warnOfRule(vhost); // such an import changes no virtual host
     }
-    forLater("parameters", this::readParameter);
-    forLater("global_parameters", this::readGlobalParameter);
+    sections.readKept("parameters", this::readParameter);
+    sections.readKept("global_parameters", this::readGlobalParameter);
     definitions.removeIf(this::refuseSlips);
     vhosts.values().forEach(changed -> add(new CatalogChange.PutVhost(changed)));
-    UsersReader users = new UsersReader(broker.catalog(), report, version, this::judge);
-    forLater("users", users::readUser);
-    forLater("permissions", users::readPermissions);
-    forLater("topic_permissions", users::readTopicPermissions);
+    UsersReader users =
+        new UsersReader(
+            broker.catalog(),
+            report,
+            sections.version(),
+            (subject, slips) -> judge(subject, slips, sections.line()));
+    sections.readKept("users", users::readUser);
+    sections.readKept("permissions", users::readPermissions);
+    sections.readKept("topic_permissions", users::readTopicPermissions);
     users.changed().values().forEach(user -> add(new CatalogChange.PutUser(user)));
     if (isOfOneVhost) {
       throw new IllegalArgumentException(
@@ -165,7 +132,7 @@ final class DefinitionsReader {
       report.addWarning(
           "%d definitions of other virtual hosts are left out".formatted(ofOtherVhosts));
     }
-    if (isExport() && !product.equals(DefinitionsWriter.PRODUCT)) {
+    if (sections.isExport() && !sections.product().equals(DefinitionsWriter.PRODUCT)) {
       narrowPolicies();
     }
     definitions.replaceAll(this::withType);
@@ -178,11 +145,6 @@ final class DefinitionsReader {
     return leftOut;
   }
 
-  /** Whether a broker has written the file that {@link #read} has read: it names a version. */
-  private boolean isExport() {
-    return !version.isEmpty();
-  }
-
   /** As {@link #read} was told. */
   boolean isApply() {
     return isApply;
@@ -193,53 +155,7 @@ final class DefinitionsReader {
    * an apply keeps the version of the export with which it began, but people have edited it since.
    */
   boolean isUnedited() {
-    return isExport() && !isApply;
-  }
-
-  /** A merge can repeat a field, and a section that is not read would look empty to pruning. */
-  private void requireUnambiguous(String text) {
-    String problem =
-        JsonSyntax.findRepeatedField(text)
-            .map("the field '%s' is given twice: expected it once"::formatted)
-            .orElse(unknownField);
-    if (problem != null) {
-      throw new IllegalArgumentException(problem);
-    }
-  }
-
-  private void readSections(JsonReader in) throws IOException {
-    in.beginObject();
-    while (in.hasNext()) {
-      String section = in.nextName();
-      if (section.matches("rabbit(mq)?_version") && in.peek() == JsonToken.STRING) {
-        version = in.nextString();
-      } else if (section.equals("product_name") && in.peek() == JsonToken.STRING) {
-        product = in.nextString();
-      } else if (section.equals("original_vhost_name") && in.peek() == JsonToken.STRING) {
-        warnOfOrigin(in.nextString());
-      } else if (KnownFields.SECTIONS.contains(section) && in.peek() == JsonToken.BEGIN_ARRAY) {
-        in.beginArray();
-        for (int index = 0; in.hasNext(); index++) {
-          line = JsonSyntax.line(in);
-          readItem(section, index, JsonParser.parseReader(in));
-        }
-        in.endArray();
-      } else if (KnownFields.SECTIONS.contains(section) && in.peek() != JsonToken.NULL) {
-        line = JsonSyntax.line(in);
-        refuse(section, "'%s' is not a list: expected [ … ]".formatted(section));
-        in.skipValue();
-      } else if (KnownFields.SECTIONS.contains(section)
-          || KnownFields.OF_ORIGIN.contains(section)) {
-        in.skipValue();
-      } else {
-        line = JsonSyntax.line(in);
-        readUnknown(section, JsonParser.parseReader(in));
-      }
-    }
-    in.endObject();
-    if (in.peek() != JsonToken.END_DOCUMENT) {
-      throw new IllegalStateException("more after its end");
-    }
+    return sections.isExport() && !isApply;
   }
 
   /** One file may serve several virtual hosts, but a wrong name would prune the wrong one. */
@@ -250,60 +166,32 @@ final class DefinitionsReader {
     }
   }
 
-  private void readUnknown(String field, JsonElement value) {
-    KnownFields.meantAtTop(field)
-        .ifPresentOrElse(
-            meant -> refuse(meant, KnownFields.explain(field, meant)),
-            () -> {
-              fields.warnAtTop(field, value, line);
-              if (unknownField == null) {
-                unknownField = Definition.withLine(KnownFields.explainAtTop(field), line);
-              }
-            });
-  }
-
-  private void refuse(String section, String text) {
-    report.addRefused(Definition.withLine(text, line));
-    if (RESTRICTING.contains(section)) {
-      report.addNeeded(
-          "a part of '%s' cannot be left out: it may restrict other definitions"
-              .formatted(section));
+  private void readItem(String section, JsonItem item) {
+    if (vhost != null && item.has("vhost") && !vhost.equals(item.text("vhost"))) {
+      ofOtherVhosts++;
+      return;
     }
-  }
-
-  private void readItem(String section, int index, JsonElement element) {
-    try {
-      JsonItem item = JsonItem.of(element);
-      if (vhost != null && item.has("vhost") && !vhost.equals(item.text("vhost"))) {
-        ofOtherVhosts++;
-        return;
-      }
-      boolean hasVhost = vhost != null || item.has("vhost");
-      if (hasVhost
-          && item.has("name")
-          && (section.equals("queues") || section.equals("exchanges"))) {
-        // Until it is added.
-        leftOut.add(new Resource(vhost(item), section.equals("queues"), item.text("name")));
-      }
-      fields.check(section, item, line);
-      if (!hasVhost && OF_VHOSTS.contains(section)) {
-        isOfOneVhost = true;
-        return;
-      }
-      switch (section) {
-        case "policies" -> readPolicy(item, item.text("name"), false, vhost(item));
-        case "queues" -> readQueue(item);
-        case "exchanges" -> readExchange(item);
-        case "bindings" -> readBinding(item);
-        case "parameters" -> later(section, item, index);
-        default -> {
-          if (vhost == null) {
-            later(section, item, index);
-          }
+    boolean hasVhost = vhost != null || item.has("vhost");
+    if (hasVhost && item.has("name") && (section.equals("queues") || section.equals("exchanges"))) {
+      // Until it is added.
+      leftOut.add(new Resource(vhost(item), section.equals("queues"), item.text("name")));
+    }
+    sections.checkFields(section, item);
+    if (!hasVhost && OF_VHOSTS.contains(section)) {
+      isOfOneVhost = true;
+      return;
+    }
+    switch (section) {
+      case "policies" -> readPolicy(item, item.text("name"), false, vhost(item));
+      case "queues" -> readQueue(item);
+      case "exchanges" -> readExchange(item);
+      case "bindings" -> readBinding(item);
+      case "parameters" -> sections.keepForLater(section, item);
+      default -> {
+        if (vhost == null) {
+          sections.keepForLater(section, item);
         }
       }
-    } catch (IllegalArgumentException e) {
-      refuse(section, "%s[%d]: %s".formatted(section, index, e.getMessage()));
     }
   }
 
@@ -312,7 +200,7 @@ final class DefinitionsReader {
    *
    * @throws IllegalArgumentException for one that is refused
    */
-  private void judge(String subject, List<Slip> slips) {
+  private void judge(String subject, List<Slip> slips, int line) {
     for (Slip slip : slips) {
       if (slip.isRefused() && !isUnedited()) {
         throw new IllegalArgumentException(slip.text());
@@ -323,35 +211,17 @@ final class DefinitionsReader {
 
   /** Returns whether the definition is refused. Only the whole file tells if it is an export. */
   private boolean refuseSlips(Definition definition) {
-    line = definition.line();
     try {
-      judge(definition.name(), Slips.of(broker.catalog(), definition.change()));
+      judge(definition.name(), Slips.of(broker.catalog(), definition.change()), definition.line());
       return false;
     } catch (IllegalArgumentException e) {
-      refuse(
+      sections.refuse(
           definition.kind().name().toLowerCase(Locale.ROOT),
-          definition.name() + ": " + e.getMessage());
+          definition.name() + ": " + e.getMessage(),
+          definition.line());
       Optional.ofNullable(definition.declared()).ifPresent(leftOut::add);
       return true;
-    } finally {
-      line = 0;
     }
-  }
-
-  private void later(String section, JsonItem item, int index) {
-    later.computeIfAbsent(section, key -> new ArrayList<>()).add(new Placed(item, index, line));
-  }
-
-  private void forLater(String section, Consumer<JsonItem> action) {
-    for (Placed placed : later.getOrDefault(section, List.of())) {
-      line = placed.line();
-      try {
-        action.accept(placed.item());
-      } catch (IllegalArgumentException e) {
-        refuse(section, "%s[%d]: %s".formatted(section, placed.index(), e.getMessage()));
-      }
-    }
-    line = 0; // a user or a virtual host is made of several items
   }
 
   private String vhost(JsonItem item) {
@@ -359,7 +229,7 @@ final class DefinitionsReader {
   }
 
   private void add(CatalogChange change) {
-    Definition definition = Definition.of(change, line);
+    Definition definition = Definition.of(change, sections.line());
     definitions.add(definition);
     leftOut.remove(definition.declared());
   }
@@ -377,7 +247,8 @@ final class DefinitionsReader {
         new VhostItem(item).applyTo(item.has(VhostItem.RETRY_COUNTS) ? old : withRuleOfWriter(old));
     judge(
         "vhost '" + old.name() + "'",
-        Slips.of(broker.catalog(), new CatalogChange.PutVhost(changed)));
+        Slips.of(broker.catalog(), new CatalogChange.PutVhost(changed)),
+        sections.line());
     vhosts.put(old.name(), changed);
     String warning = old.retryCounts().warningBefore(changed.retryCounts(), old.name());
     if (warning != null) {
@@ -401,19 +272,19 @@ final class DefinitionsReader {
     }
     report.addWarning(
         "vhost '%s' gets the retry-counts 'failures', which is the rule of RabbitMQ %s"
-            .formatted(old.name(), version));
+            .formatted(old.name(), sections.version()));
     return old.withRetryCounts(RetryCounts.FAILURES);
   }
 
   private boolean lacksRuleOfWriter(VhostDefinition known) {
-    return RetryCounts.ofRabbitMq(version) == RetryCounts.FAILURES
+    return RetryCounts.ofRabbitMq(sections.version()) == RetryCounts.FAILURES
         && known.retryCounts() == RetryCounts.ALL;
   }
 
   private void warnOfRule(String name) {
     report.addWarning(
         ("vhost '%s' counts every requeue towards a delivery limit, but RabbitMQ %s counts only failures. For that rule, run 'quorate vhost set %s --retry-counts failures'")
-            .formatted(name, version, name));
+            .formatted(name, sections.version(), name));
   }
 
   private void readParameter(JsonItem item) {
@@ -520,7 +391,9 @@ final class DefinitionsReader {
     String text = "queue '%s' in vhost '%s'".formatted(name, in);
     QueueItem queue =
         QueueItem.of(
-            item, problem -> report.addWarning(Definition.withLine(text + ": " + problem, line)));
+            item,
+            problem ->
+                report.addWarning(Definition.withLine(text + ": " + problem, sections.line())));
     if (queue.isClassic()) {
       classicQueues.put(List.of(in, name), queue);
     }

@@ -3,7 +3,6 @@ package io.quorate.admin.definitions;
 import io.quorate.admin.definitions.Definition.Resource;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.Catalog;
-import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -70,8 +69,8 @@ final class Omissions {
    * Otherwise the file has a mistake. An unedited export has none: {@code rabbitmqctl} writes the
    * bindings of exclusive queues without those queues.
    */
-  boolean explains(CatalogChange change) {
-    BindingDefinition binding = change instanceof CatalogChange.Bind c ? c.binding() : null;
+  boolean explains(Definition definition) {
+    BindingDefinition binding = definition.binding();
     return binding != null
         && (isUnedited
             || isLeftOut(Resource.sourceOf(binding))
@@ -82,8 +81,8 @@ final class Omissions {
    * Whether a binding needs an exchange that neither the file nor the cluster has. No client would
    * bring it back: some releases of RabbitMQ leave internal exchanges out of their exports.
    */
-  boolean lacksExchange(CatalogChange change) {
-    BindingDefinition binding = change instanceof CatalogChange.Bind c ? c.binding() : null;
+  boolean lacksExchange(Definition definition) {
+    BindingDefinition binding = definition.binding();
     return binding != null
         && (isUnknown(Resource.sourceOf(binding))
             || (!binding.toQueue() && isUnknown(Resource.destinationOf(binding))));

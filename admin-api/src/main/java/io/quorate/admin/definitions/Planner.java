@@ -1,17 +1,16 @@
 package io.quorate.admin.definitions;
 
-import java.util.Objects;
-import io.quorate.raftqueue.api.catalog.ArgumentForms;
 import io.quorate.admin.definitions.Step.Action;
+import io.quorate.raftqueue.api.catalog.ArgumentForms;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.QueueChangeRules;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +25,13 @@ final class Planner {
    * @param isApply whether existing queues get the arguments of the file
    * @param pruned chooses what is removed if the file lacks it; null if nothing is
    */
-  record Goal(boolean isApply, Pruning.@Nullable Scope pruned) {}
+  record Goal(boolean isApply, Pruning.@Nullable Scope pruned) {
+    static final Goal IMPORT = new Goal(false, null);
+
+    static Goal apply(Pruning.@Nullable Scope pruned) {
+      return new Goal(true, pruned);
+    }
+  }
 
   private Planner() {}
 
@@ -97,8 +102,10 @@ final class Planner {
   /** The arguments that are not compared stay as the queue has them. A null removes one. */
   private static CatalogChange changeOf(
       QueueDefinition queue, Definition wanted, List<String> differing) {
-    Map<String, Object> file = new HashMap<>(((CatalogChange.DeclareQueue) wanted.change()).arguments());
+    Map<String, Object> file =
+        new HashMap<>(((CatalogChange.DeclareQueue) wanted.change()).arguments());
     file.values().removeIf(Objects::isNull);
-    return CatalogChange.ChangeQueue.of(queue, ArgumentForms.replace(queue.arguments(), differing, file), false);
+    return CatalogChange.ChangeQueue.of(
+        queue, ArgumentForms.replace(queue.arguments(), differing, file), false);
   }
 }

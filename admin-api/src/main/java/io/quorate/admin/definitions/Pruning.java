@@ -9,6 +9,7 @@ import io.quorate.raftqueue.api.catalog.MigrationParameter;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.pattern.NamePattern;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -21,7 +22,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -43,12 +43,10 @@ final class Pruning {
       "it is auto-delete and would go with its last binding, but the file has it; give it a binding in the file, or take it out of the file";
 
   /**
-   * @param isChosen whether a definition is removed if the file lacks it
+   * @param names is found in the name of a definition that is removed if the file lacks it
    * @param endsOf as {@link Bridges#localEnds}
    */
-  record Scope(
-      Predicate<Definition.Key> isChosen,
-      Function<ParameterDefinition, List<Bridges.End>> endsOf) {}
+  record Scope(NamePattern names, Function<ParameterDefinition, List<Bridges.End>> endsOf) {}
 
   private final Scope scope;
   private final Set<Definition.Key> inFile = new HashSet<>();
@@ -170,7 +168,7 @@ final class Pruning {
 
   /** Whether the caller wants a definition removed that the file lacks. */
   private boolean isUnwanted(Definition one) {
-    return isPrunable(one) && scope.isChosen().test(one.key());
+    return isPrunable(one) && scope.names().isFoundIn(one.key().name());
   }
 
   private void noteTargets(Definition one) {

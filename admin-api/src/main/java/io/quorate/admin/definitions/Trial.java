@@ -83,10 +83,10 @@ record Trial(Catalog catalog, ImportReport report, Omissions omissions, Planner.
   private void addRefusal(Step step, RefusedException refusal) {
     Definition definition = step.definition();
     String text = about(definition, textOf(refusal));
-    if (refusal.reason() != Reason.NOT_FOUND || !omissions.explains(definition.change())) {
+    if (refusal.reason() != Reason.NOT_FOUND || !omissions.explains(definition)) {
       report.addRefused(Definition.withLine(text, definition.line()));
       omissions.add(definition, step.before() != null);
-    } else if (omissions.lacksExchange(definition.change())) {
+    } else if (omissions.lacksExchange(definition)) {
       report.addOmitted(text + "; it is left out");
     } else {
       report.addWarning(text + "; it is left out");

@@ -14,6 +14,7 @@ import io.quorate.admin.service.impact.DefinitionsChange;
 import io.quorate.admin.service.impact.PolicyImpact;
 import io.quorate.admin.v1.ApplyDefinitionsRequest;
 import io.quorate.admin.v1.ApplyDefinitionsResponse;
+import io.quorate.admin.v1.DefinitionsDiff;
 import io.quorate.admin.v1.DefinitionsServiceGrpc;
 import io.quorate.admin.v1.ExportDefinitionsRequest;
 import io.quorate.admin.v1.ExportDefinitionsResponse;
@@ -69,10 +70,8 @@ final class DefinitionsServiceImpl implements Methods.Service {
             ServerCalls.asyncServerStreamingCall(this::exportDefinitions))
         .addHandler(
             DefinitionsServiceGrpc.getImportDefinitionsMethod(), upload(IMPORT, this::importFile))
-        .addHandler(
-            DefinitionsServiceGrpc.getDiffDefinitionsMethod(), upload(APPLY, applying(true)))
-        .addHandler(
-            DefinitionsServiceGrpc.getApplyDefinitionsMethod(), upload(APPLY, applying(false)));
+        .addHandler(DefinitionsServiceGrpc.getDiffDefinitionsMethod(), upload(APPLY, this::diff))
+        .addHandler(DefinitionsServiceGrpc.getApplyDefinitionsMethod(), upload(APPLY, this::apply));
   }
 
   private <Q, R> ServerCallHandler<Q, R> upload(
@@ -145,19 +144,36 @@ final class DefinitionsServiceImpl implements Methods.Service {
         .thenApply(report -> ImportDefinitionsResponse.newBuilder().setReport(report).build());
   }
 
-  private FileUpload.Work<ApplyDefinitionsRequest, ApplyDefinitionsResponse> applying(
-      boolean isOnlyDiff) {
-    return (file, options, user, onProgress) ->
-        new DefinitionsChange(
-                services,
-                user,
-                options.hasVhost() ? options.getVhost() : null,
-                options.hasPrune() ? options.getPrune() : null,
-                options.getForce(),
-                options.hasRemovalsDigest() ? options.getRemovalsDigest() : null,
-                isOnlyDiff)
-            .run(file, onProgress)
-            .thenApply(diff -> ApplyDefinitionsResponse.newBuilder().setDiff(diff).build());
+  private CompletableFuture<ApplyDefinitionsResponse> diff(
+      String file,
+      ApplyDefinitionsRequest options,
+      UserDefinition user,
+      Consumer<Definitions.Progress> onProgress) {
+    return changeOf(options, user).diff(file).thenApply(DefinitionsServiceImpl::toResponse);
+  }
+
+  private CompletableFuture<ApplyDefinitionsResponse> apply(
+      String file,
+      ApplyDefinitionsRequest options,
+      UserDefinition user,
+      Consumer<Definitions.Progress> onProgress) {
+    return changeOf(options, user)
+        .apply(file, onProgress)
+        .thenApply(DefinitionsServiceImpl::toResponse);
+  }
+
+  private DefinitionsChange changeOf(ApplyDefinitionsRequest options, UserDefinition user) {
+    return new DefinitionsChange(
+        services,
+        user,
+        options.hasVhost() ? options.getVhost() : null,
+        options.hasPrune() ? options.getPrune() : null,
+        options.getForce(),
+        options.hasRemovalsDigest() ? options.getRemovalsDigest() : null);
+  }
+
+  private static ApplyDefinitionsResponse toResponse(DefinitionsDiff diff) {
+    return ApplyDefinitionsResponse.newBuilder().setDiff(diff).build();
   }
 
   static io.quorate.admin.v1.ImportReport toMessage(ImportReport report) {

@@ -87,11 +87,14 @@ record DefinitionsResource(Services services) implements Routes.Resource {
     addImport(routes, FORMER_PATH, "imports definitions");
     addImport(routes, one, "imports into a virtual host");
     withFile(routes, "diff", Operation.DIFF_DEFINITIONS, "what an apply of the file would do")
-        .oneLater(DefinitionsDiff.class, call -> compare(call, true));
+        .oneLater(DefinitionsDiff.class, call -> changeOf(call).diff(call.text()));
     withFile(routes, "apply", Operation.APPLY_DEFINITIONS, "makes the cluster equal to the file")
         .oneLater(
             DefinitionsDiff.class,
-            call -> compare(call, false).thenApply(DefinitionsResource::requireApplied));
+            call ->
+                changeOf(call)
+                    .apply(call.text(), progress -> {})
+                    .thenApply(DefinitionsResource::requireApplied));
   }
 
   private static Routes.Route withFile(
@@ -114,20 +117,18 @@ record DefinitionsResource(Services services) implements Routes.Resource {
     return FIELDS.stream().map(field -> field.replace("?", "") + "?").toArray(String[]::new);
   }
 
-  private CompletableFuture<DefinitionsDiff> compare(Call call, boolean isOnlyDiff) {
+  private DefinitionsChange changeOf(Call call) {
     if (call.query().containsKey("pattern") && !call.flag("prune")) {
       throw HttpError.badRequest("the parameter 'pattern' has no effect: expected prune=true too");
     }
     String prune = call.flag("prune") ? call.query().getOrDefault("pattern", ".*") : null;
     return new DefinitionsChange(
-            services,
-            call.user(),
-            call.query().get("vhost"),
-            prune,
-            call.flag("force"),
-            call.query().get("removals_digest"),
-            isOnlyDiff)
-        .run(call.text(), progress -> {});
+        services,
+        call.user(),
+        call.query().get("vhost"),
+        prune,
+        call.flag("force"),
+        call.query().get("removals_digest"));
   }
 
   private static DefinitionsDiff requireApplied(DefinitionsDiff diff) {

@@ -42,8 +42,7 @@ public record DefinitionsChange(
     @Nullable String vhost,
     @Nullable String prune,
     boolean isForced,
-    @Nullable String removalsDigest,
-    boolean isOnlyDiff) {
+    @Nullable String removalsDigest) {
 
   /** Half of what the command line reads of one response. */
   private static final long MAX_DIFFERENCES_BYTES = 16 << 20;
@@ -62,9 +61,24 @@ public record DefinitionsChange(
    */
   private record Load(QueueDefinition queue, @Nullable QueueStats stats, long messages) {}
 
+  /** A plan with all that would refuse it. */
+  private record Checked(Plan plan, Map<List<String>, Load> loads, Deletions deletions) {}
+
   /** Fails as an import does. A refused definition is no failure, and the reply names it. */
-  public CompletableFuture<DefinitionsDiff> run(
+  public CompletableFuture<DefinitionsDiff> diff(String file) {
+    return check(file).thenComposeAsync(this::show, services.executor());
+  }
+
+  /** Makes what the {@link #diff} shows, unless a part is refused. */
+  public CompletableFuture<DefinitionsDiff> apply(
       String file, Consumer<Definitions.Progress> onProgress) {
+    return check(file)
+        .thenComposeAsync(
+            checked -> checked.plan().isRefused() ? show(checked) : make(checked, onProgress),
+            services.executor());
+  }
+
+  private CompletableFuture<Checked> check(String file) {
     CallMemory.requireFewDefinitions(file, services.broker().memory());
     return services
         .definitions()
@@ -74,7 +88,7 @@ public record DefinitionsChange(
             plan ->
                 warnOfTrashedMessages(plan)
                     .thenCompose(warned -> figuresOf(plan.removedQueues()))
-                    .thenComposeAsync(found -> run(plan, found, onProgress), services.executor()));
+                    .thenApplyAsync(found -> check(plan, found), services.executor()));
   }
 
   private long waitMs() {
@@ -110,8 +124,7 @@ public record DefinitionsChange(
     return services.stats().of(all, new Gathering(waitMs()));
   }
 
-  private CompletableFuture<DefinitionsDiff> run(
-      Plan plan, List<Figures> figures, Consumer<Definitions.Progress> onProgress) {
+  private Checked check(Plan plan, List<Figures> figures) {
     Map<List<String>, Load> loads = loadsOf(figures);
     if (!isForced) {
       loads.values().forEach(load -> refuseIfUsed(load, plan));
@@ -129,24 +142,28 @@ public record DefinitionsChange(
                 .catalog()
                 .policiesAfter(
                     changes.stream().filter(CatalogChange.PutPolicy.class::isInstance).toList()));
-    boolean isMade = !isOnlyDiff && !plan.isRefused();
-    PolicyImpact impact = new PolicyImpact(services, user, !isMade);
-    return impact
-        .before(changes)
-        .thenCompose(counted -> isMade ? make(plan, deletions, onProgress) : completedFuture(null))
-        .thenCompose(made -> impact.after())
-        .thenApplyAsync(
-            removals -> describe(plan, loads, deletions, removals).setApplied(isMade).build(),
-            services.executor());
+    return new Checked(plan, loads, deletions);
   }
 
-  private CompletableFuture<Void> make(
-      Plan plan, Deletions deletions, Consumer<Definitions.Progress> onProgress) {
-    return services
-        .definitions()
-        .by(user)
-        .apply(plan, isForced, onProgress)
-        .thenCompose(made -> deletions.findEntries(waitMs(), services.executor()));
+  private CompletableFuture<DefinitionsDiff> show(Checked checked) {
+    PolicyImpact impact = new PolicyImpact(services, user, true);
+    return impact
+        .before(checked.plan().changes())
+        .thenCompose(counted -> impact.after())
+        .thenApplyAsync(removals -> describe(checked, removals).build(), services.executor());
+  }
+
+  private CompletableFuture<DefinitionsDiff> make(
+      Checked checked, Consumer<Definitions.Progress> onProgress) {
+    PolicyImpact impact = new PolicyImpact(services, user, false);
+    return impact
+        .before(checked.plan().changes())
+        .thenCompose(
+            counted -> services.definitions().by(user).apply(checked.plan(), isForced, onProgress))
+        .thenCompose(made -> checked.deletions().findEntries(waitMs(), services.executor()))
+        .thenCompose(found -> impact.after())
+        .thenApplyAsync(
+            removals -> describe(checked, removals).setApplied(true).build(), services.executor());
   }
 
   /** The loads by virtual host and name. A source precedes its transit queues in the figures. */
@@ -181,13 +198,13 @@ public record DefinitionsChange(
             .formatted(load.queue().name(), load.queue().vhost(), problem));
   }
 
-  private DefinitionsDiff.Builder describe(
-      Plan plan, Map<List<String>, Load> loads, Deletions deletions, ChangeImpact impact) {
+  private DefinitionsDiff.Builder describe(Checked checked, ChangeImpact impact) {
+    Map<List<String>, Load> loads = checked.loads();
     long room = services.broker().memory().output().limitBytes() / COPIES;
-    DefinitionsDiff.Builder diff = plan.describe(Math.min(MAX_DIFFERENCES_BYTES, room));
+    DefinitionsDiff.Builder diff = checked.plan().describe(Math.min(MAX_DIFFERENCES_BYTES, room));
     for (int i = 0; i < diff.getDifferencesCount(); i++) {
       if (diff.getDifferences(i).getAction().equals("remove")) {
-        diff.setDifferences(i, withLoss(diff.getDifferences(i), loads, deletions));
+        diff.setDifferences(i, withLoss(diff.getDifferences(i), loads, checked.deletions()));
       }
     }
     return diff.setImpact(impact)

@@ -251,6 +251,7 @@ public final class DefinitionsCommand extends CommandGroup {
     DefinitionsFile file = DefinitionsFile.read(target.path, spec.commandLine().getErr());
     try (AdminClient client = root.connect()) {
       ApplyDefinitionsRequest request = target.toRequest();
+      // Only a diff beforehand has the values that undo a prune which fails halfway.
       DefinitionsDiff plan =
           change.plan || root.wouldAsk(change) || request.hasPrune()
               ? file.diff(client, request)
