@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 public final class PolicyImpact implements Definitions.Watcher {
 
   private static final int MAX_LOCKOUTS = 1_000;
+  private static final int MAX_UNDO_COMMANDS = 1_000;
 
   private final Impacts impacts;
   private final boolean isPlan;
@@ -113,7 +115,7 @@ public final class PolicyImpact implements Definitions.Watcher {
             queue ->
                 prospects.put(
                     queue.ref().id(), new Impacts.Prospect(queue, policies.settings(queue))));
-    List<String> undoCommands = new ArrayList<>();
+    Map<List<String>, String> undoCommands = new LinkedHashMap<>();
     List<Lockout> lockouts = new ArrayList<>();
     for (CatalogChange change : changes) {
       if (change instanceof CatalogChange.ChangeQueue c) {
@@ -121,7 +123,9 @@ public final class PolicyImpact implements Definitions.Watcher {
         if (queue != null) {
           prospects.put(
               c.id(), new Impacts.Prospect(queue, policies.settings(queue.withArguments(c.to()))));
-          undoCommands.add(ChangeCommand.of(queue, c.changedNames(), c.from()));
+          undoCommands.put(
+              List.of(queue.vhost(), queue.name()),
+              ChangeCommand.of(queue, c.changedNames(), c.from()));
           lockoutBy(c, queue)
               .filter(one -> lockouts.size() < MAX_LOCKOUTS)
               .ifPresent(lockouts::add);
@@ -136,14 +140,30 @@ public final class PolicyImpact implements Definitions.Watcher {
             found -> {
               ChangeImpact.Builder all = found.toBuilder().addAllLockouts(lockouts);
               if (found.getRemovalsCount() > 0) {
-                all.addAllFormerPolicies(formerPolicies(changes))
-                    .addAllQueueUndoCommands(undoCommands);
+                all.addAllFormerPolicies(formerPolicies(changes));
+                addUndoCommands(all, undoCommands);
               }
               impact = all.build();
               return isPlan
                   ? completedFuture(null)
                   : NewEntries.watch(impacts, impact).thenAccept(watched -> entries = watched);
             });
+  }
+
+  /**
+   * The queues that lose messages come first, because a restore needs their former limits.
+   *
+   * @param commands by virtual host and queue
+   */
+  static void addUndoCommands(ChangeImpact.Builder impact, Map<List<String>, String> commands) {
+    Stream.concat(
+            impact.getRemovalsList().stream().map(one -> List.of(one.getVhost(), one.getQueue())),
+            commands.keySet().stream())
+        .distinct()
+        .filter(commands::containsKey)
+        .limit(MAX_UNDO_COMMANDS)
+        .forEach(queue -> impact.addQueueUndoCommands(commands.get(queue)));
+    impact.setOmittedQueueUndoCommands(commands.size() - impact.getQueueUndoCommandsCount());
   }
 
   private static Optional<Lockout> lockoutBy(

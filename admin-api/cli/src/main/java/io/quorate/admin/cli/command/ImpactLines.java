@@ -118,6 +118,11 @@ public final class ImpactLines {
     List<String> lines = new ArrayList<>(List.of("to undo this:"));
     impact.getFormerPoliciesList().forEach(policy -> lines.add("  " + command(policy)));
     impact.getQueueUndoCommandsList().forEach(command -> lines.add("  " + command));
+    if (impact.getOmittedQueueUndoCommands() > 0) {
+      lines.add(
+          "  and for %d more of the changed queues, apply the former file"
+              .formatted(impact.getOmittedQueueUndoCommands()));
+    }
     List<QueueRemoval> kept =
         impact.getRemovalsList().stream().filter(one -> one.getFate().equals("trash")).toList();
     kept.stream()
