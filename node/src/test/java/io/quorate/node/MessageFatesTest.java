@@ -70,6 +70,7 @@ class MessageFatesTest {
       # These only carry what one of the others has decided.
       bridge.amqp091.RemoteSource.ack
       bridge.local.LocalSource.ack
+      frontend.core.consuming.AckBatch.add
       frontend.core.consuming.AckBatch.takeReturned
       frontend.core.consuming.AckSender.flush
       frontend.core.consuming.AckSender.send

@@ -63,7 +63,7 @@ final class SelectedPage {
       }
       searched++;
       if (selection.has(peeked)) {
-        PeekedMessage kept = withOwnBytes(cut(peeked));
+        PeekedMessage kept = withOwnBytes(selection.needsBody() ? cut(peeked) : peeked);
         found.add(kept);
         bytes += MessageSize.inFlight(kept.getDelivery().getMessage());
       }

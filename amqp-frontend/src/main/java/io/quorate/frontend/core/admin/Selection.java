@@ -53,7 +53,10 @@ final class Selection {
         || search.isIn(message.getBody());
   }
 
-  /** Properties look as in the HTTP API, so that a name can be searched for with its value. */
+  /**
+   * Properties look as in the HTTP API, so that a name can be searched for with its value. This is
+   * no JSON: with escapes, a search would miss a value with a quotation mark or a backslash.
+   */
   private static String show(@Nullable Object value) {
     if (value instanceof Map<?, ?> table) {
       return table.entrySet().stream()

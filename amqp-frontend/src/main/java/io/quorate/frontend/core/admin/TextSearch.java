@@ -1,10 +1,11 @@
 package io.quorate.frontend.core.admin;
 
 import com.google.protobuf.ByteString;
-import java.nio.ByteBuffer;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.Reader;
+import java.io.UncheckedIOException;
 import java.nio.CharBuffer;
-import java.nio.charset.CharsetDecoder;
-import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -35,14 +36,14 @@ final class TextSearch {
 
   /** Reads the bytes as UTF-8, so it also finds a text within binary data. */
   boolean isIn(ByteString body) {
-    CharsetDecoder decoder =
-        StandardCharsets.UTF_8.newDecoder().onMalformedInput(CodingErrorAction.REPLACE);
-    ByteBuffer bytes = body.asReadOnlyByteBuffer();
     CharBuffer part = CharBuffer.allocate(BUFFER);
     int matched = 0;
-    while (bytes.hasRemaining() && matched < wanted.length) {
-      decoder.decode(bytes, part.clear(), true);
-      matched = match(matched, part.flip());
+    try (Reader text = new InputStreamReader(body.newInput(), StandardCharsets.UTF_8)) {
+      while (matched < wanted.length && text.read(part.clear()) >= 0) {
+        matched = match(matched, part.flip());
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e); // memory is always readable
     }
     return matched == wanted.length;
   }

@@ -88,9 +88,12 @@ public final class AckBatch {
     return kinds[0].count + kinds[1].count + kinds[2].count == 0 && remarks.isEmpty();
   }
 
+  /** The feedback of an ack is ignored, because no message is left that it could describe. */
   void add(Kind kind, long position, @Nullable Feedback feedback) {
     Positions[] alike =
-        feedback == null ? kinds : remarks.computeIfAbsent(feedback, key -> ofEachKind());
+        feedback == null || kind == Kind.ACK
+            ? kinds
+            : remarks.computeIfAbsent(feedback, key -> ofEachKind());
     alike[kind.ordinal()].add(position);
   }
 

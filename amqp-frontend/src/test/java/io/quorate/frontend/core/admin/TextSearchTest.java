@@ -3,6 +3,9 @@ package io.quorate.frontend.core.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.sun.management.ThreadMXBean;
+import java.lang.management.ManagementFactory;
+import java.util.Collections;
 import java.util.Locale;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -28,6 +31,19 @@ class TextSearchTest {
       ByteString binary = ByteString.copyFrom(new byte[before]).concat(ByteString.fromHex("ff"));
       assertThat(search.isIn(binary.concat(ByteString.copyFromUtf8("GRÖßE")))).isTrue();
     }
+  }
+
+  @Test
+  void aBodyInPiecesIsNotCopied() {
+    ByteString body =
+        ByteString.copyFrom(Collections.nCopies(128, ByteString.copyFrom(new byte[1 << 16])));
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long before = threads.getCurrentThreadAllocatedBytes();
+
+    boolean isFound = new TextSearch("a").isIn(body);
+
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(body.size() / 2);
+    assertThat(isFound).isFalse();
   }
 
   private static String letters(Random random, int length) {
