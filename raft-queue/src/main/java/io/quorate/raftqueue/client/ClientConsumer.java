@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 /** A consumer as its node knows it. Guarded by the lock of its {@link ShardClient}. */
 final class ClientConsumer implements ConsumerHandle {
 
+  /** The tables for so many messages are too small to be worth a copy. */
+  private static final int FEW_UNACKED = 4_096;
+
   /** Another one when the queue has moved; changed under the locks of both. */
   volatile ShardClient client;
 
@@ -40,7 +43,10 @@ final class ClientConsumer implements ConsumerHandle {
    * Unacknowledged messages: position and number of the reception at this node. A message can be
    * delivered again before its requeue is confirmed.
    */
-  private final Map<Long, Long> unacked = new HashMap<>();
+  private Map<Long, Long> unacked = new HashMap<>();
+
+  /** The most messages that the present table of {@link #unacked} has had. */
+  private int mostUnacked;
 
   /** Deliveries that the leader may still send, once it has received all credit. */
   long credit;
@@ -299,6 +305,7 @@ final class ClientConsumer implements ConsumerHandle {
         callbacks.add(() -> get.complete(notice.getTimeoutMs()));
       }
     }
+    shrinkTables();
   }
 
   /** Tells the listener why no further message comes. */
@@ -322,6 +329,7 @@ final class ClientConsumer implements ConsumerHandle {
 
   void addUnacked(long position) {
     unacked.put(position, client.nextReception());
+    mostUnacked = Math.max(mostUnacked, unacked.size());
   }
 
   boolean hasUnacked() {
@@ -350,6 +358,19 @@ final class ClientConsumer implements ConsumerHandle {
     if (unacked.remove(position, reception) && timeoutsOfGets != null) {
       timeoutsOfGets.remove(position);
     }
+    shrinkTables();
+  }
+
+  /**
+   * A hash table never shrinks by itself. The removals since its peak pay for the copy, as
+   * additions pay for its growth, so their time stays constant on average.
+   */
+  private void shrinkTables() {
+    if (mostUnacked > FEW_UNACKED && unacked.size() < mostUnacked / 16) {
+      unacked = new HashMap<>(unacked);
+      timeoutsOfGets = timeoutsOfGets == null ? null : new HashMap<>(timeoutsOfGets);
+      mostUnacked = unacked.size();
+    }
   }
 
   /** Enters its receptions where a message has no later one. */
@@ -363,6 +384,7 @@ final class ClientConsumer implements ConsumerHandle {
     if (timeoutsOfGets != null) {
       timeoutsOfGets.keySet().retainAll(unacked.keySet());
     }
+    shrinkTables();
   }
 
   /**
