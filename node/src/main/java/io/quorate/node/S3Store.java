@@ -11,12 +11,14 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
+import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.retries.api.BackoffStrategy;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.S3Configuration;
@@ -30,7 +32,14 @@ import software.amazon.awssdk.utils.Md5Utils;
 /** The objects of a bucket below a prefix. The client repeats what S3 asks it to repeat. */
 final class S3Store implements Store {
 
-  private static final int ATTEMPTS = 4;
+  private static final int ATTEMPTS = 6;
+
+  /** The pauses double from a second on, so the attempts outlast the restart of a server. */
+  private static final int FIRST_PAUSES_PER_TIMEOUT = 60;
+
+  /** A call ends before the repository gives it up. */
+  private static final int TIMEOUTS_PER_CALL = 4;
+
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
   private static final int RANGE_NOT_SATISFIABLE = 416;
@@ -72,6 +81,9 @@ final class S3Store implements Store {
   /** Many servers refuse the checksums and chunks of the SDK's defaults, but all know MD5. */
   private static S3Client build(
       S3ClientBuilder builder, Duration attemptTimeout, boolean isPathStyle) {
+    BackoffStrategy pauses =
+        BackoffStrategy.exponentialDelayHalfJitter(
+            attemptTimeout.dividedBy(FIRST_PAUSES_PER_TIMEOUT), attemptTimeout);
     return builder
         .httpClientBuilder(
             UrlConnectionHttpClient.builder()
@@ -88,9 +100,13 @@ final class S3Store implements Store {
             settings ->
                 settings
                     .apiCallAttemptTimeout(attemptTimeout)
+                    .apiCallTimeout(attemptTimeout.multipliedBy(TIMEOUTS_PER_CALL))
                     .retryStrategy(
                         AwsRetryStrategy.standardRetryStrategy().toBuilder()
                             .maxAttempts(ATTEMPTS)
+                            .backoffStrategy(pauses)
+                            .throttlingBackoffStrategy(pauses)
+                            .circuitBreakerEnabled(false)
                             .build()))
         .build();
   }
@@ -166,14 +182,24 @@ final class S3Store implements Store {
 
   private static IOException failure(RuntimeException cause) {
     return new IOException(
-        cause instanceof S3Exception refusal && refusal.awsErrorDetails().errorCode() != null
-            ? "the server answers %d %s: %s"
-                .formatted(
-                    refusal.statusCode(),
-                    refusal.awsErrorDetails().errorCode(),
-                    refusal.awsErrorDetails().errorMessage())
+        cause instanceof S3Exception refusal
+            ? "the server answers %d %s".formatted(refusal.statusCode(), reason(refusal))
             : String.valueOf(cause.getMessage()),
         cause);
+  }
+
+  /** Java's HTTP client drops the text of a refusal that comes before a large object is sent. */
+  private static String reason(S3Exception refusal) {
+    AwsErrorDetails details = refusal.awsErrorDetails();
+    String reason =
+        details.errorCode() == null
+            ? "without a reason; see its log, and the rights and the quota of the bucket"
+            : details.errorCode() + ": " + details.errorMessage();
+    return details
+        .sdkHttpResponse()
+        .firstMatchingHeader("x-amz-bucket-region")
+        .map(region -> "%s (the bucket's AWS_REGION is %s)".formatted(reason, region))
+        .orElse(reason);
   }
 
   @Override

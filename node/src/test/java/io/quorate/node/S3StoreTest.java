@@ -116,6 +116,10 @@ class S3StoreTest {
       assertThatThrownBy(() -> stranger.list(""))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("403 SignatureDoesNotMatch");
+      assertThatThrownBy(() -> stranger.put("a", DIGITS, 1))
+          .hasMessageContaining("403 SignatureDoesNotMatch");
+      assertThatThrownBy(() -> stranger.put("a", new byte[8 << 20], 8 << 20))
+          .hasMessageStartingWith("the server answers 403");
       assertThatThrownBy(() -> lost.list(""))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("404 NoSuchBucket");
@@ -141,6 +145,49 @@ class S3StoreTest {
       busy.stop(0);
     }
     assertThat(bodies).containsExactly("0123", "0123", "0123");
+  }
+
+  @Test
+  void aBucketInAnotherRegionNamesIt() throws IOException {
+    HttpServer other = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    other.createContext(
+        "/",
+        call -> {
+          call.getResponseHeaders().add("x-amz-bucket-region", "eu-west-1");
+          call.sendResponseHeaders(301, -1);
+          call.close();
+        });
+    other.start();
+    try (Store store =
+        open("http://127.0.0.1:" + other.getAddress().getPort(), "any", PATIENT, "far", "")) {
+      assertThatThrownBy(() -> store.list("")).hasMessageContaining("AWS_REGION is eu-west-1");
+    } finally {
+      other.stop(0);
+    }
+  }
+
+  /** A run that fails loses all that it has copied, so it waits for a server that restarts. */
+  @Test
+  void theAttemptsOutlastAShortOutage() throws IOException {
+    Duration timeout = Duration.ofSeconds(12);
+    List<Long> nanos = new CopyOnWriteArrayList<>();
+    HttpServer down = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    down.createContext(
+        "/",
+        call -> {
+          nanos.add(System.nanoTime());
+          call.sendResponseHeaders(502, -1);
+          call.close();
+        });
+    down.start();
+    try (Store store =
+        open("http://127.0.0.1:" + down.getAddress().getPort(), "any", timeout, "down", "")) {
+      assertThatThrownBy(() -> store.list("")).hasMessageContaining("502");
+    } finally {
+      down.stop(0);
+    }
+    assertThat(Duration.ofNanos(nanos.get(nanos.size() - 1) - nanos.get(0)))
+        .isGreaterThan(timeout.dividedBy(4));
   }
 
   @Test
