@@ -114,11 +114,17 @@ class JavaOptionsTest {
   @CsvSource({
     "backup list monday, 536870912",
     "--endpoint node1 backup restore monday invoices, 536870912",
-    "cluster backup monday, 134217728",
+    "cluster backup monday, 536870912",
   })
   void aCommandThatReadsABackupGetsTheHeapOfANode(String command, String bytes) throws Exception {
     assertThat(flagsOfRealJava("quorate " + command, "JAVA_TOOL_OPTIONS", "-Xmx512m"))
         .anyMatch(line -> line.matches(".* MaxHeapSize += " + bytes + " .*"));
+  }
+
+  @Test
+  void aBackupRunsInASmallHeap() throws Exception {
+    assertThat(flagsOfRealJava("quorate cluster backup monday", "JAVA_TOOL_OPTIONS", "-Xms512m"))
+        .anyMatch(line -> line.matches(".* MaxHeapSize += 268435456 .*"));
   }
 
   @ParameterizedTest
