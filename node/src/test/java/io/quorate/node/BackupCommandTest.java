@@ -125,6 +125,19 @@ class BackupCommandTest extends ThreeNodeFixture {
             "found damage in 1 of 1 backup");
   }
 
+  @Test
+  @Order(2)
+  void aPlaceTakesTheRestoredClusterButNoOtherWithItsName(@TempDir Path data) throws Exception {
+    backUp(1, "");
+    try (TestNodes founded = TestNodes.start(data.resolve("founded"), 1, Map.of())) {
+      assertThat(new CommandCalls(founded.node(1)).fail("cluster backup " + place))
+          .contains("another cluster with the same name");
+    }
+    try (TestNodes restored = restore(data, place, "")) {
+      new CommandCalls(restored.node(1)).succeed("cluster backup " + place);
+    }
+  }
+
   /** The first node's link to the command line ends after a part of the backup, and it stops. */
   @Test
   @Order(3)

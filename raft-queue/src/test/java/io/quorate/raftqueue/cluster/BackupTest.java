@@ -15,6 +15,7 @@ import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.cluster.ClusterId;
 import io.quorate.raftqueue.api.cluster.Membership;
 import io.quorate.raftqueue.api.message.Commit;
 import io.quorate.raftqueue.api.message.ConsumerOptions;
@@ -135,6 +136,7 @@ class BackupTest {
           .containsExactlyInAnyOrder("q0", "q1", "numbered");
       Membership membership = cluster.member(restored).catalog().membership();
       assertThat(membership.clusterId()).isNotEmpty().isNotEqualTo(originalId);
+      assertThat(ClusterId.mayShareOrigin(membership.clusterId(), originalId)).isTrue();
       assertThat(membership.members()).containsExactly(restored);
       assertThat(membership.nodes())
           .as("the others of cluster.nodes may join")

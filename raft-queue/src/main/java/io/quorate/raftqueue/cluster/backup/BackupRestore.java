@@ -313,7 +313,7 @@ public final class BackupRestore {
             next.nodes(),
             next.shards(),
             next.founding(),
-            ClusterId.random()));
+            ClusterId.restoredFrom(saved.clusterId())));
   }
 
   /**

@@ -203,6 +203,7 @@ public final class ClusterBackup implements Backup {
 
   /** Waits until the snapshots of a cut are written. */
   private CompletableFuture<Part> describe(List<Source> prepared, CatalogSnapshot captured) {
+    manifest.setClusterId(captured.membership().clusterId());
     manifest.clearNodes().addAllNodes(captured.membership().nodes().keySet());
     return CompletableFuture.allOf(
             prepared.stream().map(this::describe).toArray(CompletableFuture<?>[]::new))

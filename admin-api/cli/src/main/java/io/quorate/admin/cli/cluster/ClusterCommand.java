@@ -246,7 +246,7 @@ public final class ClusterCommand extends CommandGroup {
       name = "backup",
       description = {
         "Save the whole cluster in a directory or a bucket, while it runs: definitions, users and"
-            + " messages. A run copies only what the earlier backups there lack.",
+            + " messages. Each run is incremental: it copies only what the backups there lack.",
         "A new node founds a cluster from it: quorate-node --cluster-restore BACKUPS"
       },
       footer = "  quorate cluster backup /backup/monday")

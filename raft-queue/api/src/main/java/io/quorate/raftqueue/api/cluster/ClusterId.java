@@ -10,11 +10,27 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterId {
 
+  /** So many characters, half of the random bits, pass from a cluster to its restored backup. */
+  private static final int INHERITED = 18;
+
   private ClusterId() {}
 
   /** Returns the id for a new cluster. */
   public static String random() {
     return UUID.randomUUID().toString();
+  }
+
+  /** Returns a new id for a cluster that is restored from a backup of another one. */
+  public static String restoredFrom(String saved) {
+    String fresh = random();
+    return saved.length() < INHERITED
+        ? fresh
+        : saved.substring(0, INHERITED) + fresh.substring(INHERITED);
+  }
+
+  /** Whether two clusters may go back to the same founding. An empty id matches every id. */
+  public static boolean mayShareOrigin(String one, String other) {
+    return one.isEmpty() || other.isEmpty() || one.regionMatches(0, other, 0, INHERITED);
   }
 
   /**

@@ -6,6 +6,7 @@ import io.quorate.log.v1.BackupGroup;
 import io.quorate.log.v1.BackupManifest;
 import io.quorate.log.v1.BackupPiece;
 import io.quorate.raftqueue.api.admin.Backup;
+import io.quorate.raftqueue.api.cluster.ClusterId;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
@@ -49,10 +50,13 @@ public final class BackupRun implements AutoCloseable {
   private @Nullable Received current;
   private long attemptBytes;
 
-  /** The name of the cluster in the last backup. */
-  private @Nullable String cluster;
+  /** The name of the newest manifest before this run. */
+  private @Nullable String previous;
 
-  private @Nullable Instant savedTime;
+  /** The newest manifest that can be read, without its groups. */
+  private @Nullable BackupManifest lastHeader;
+
+  private @Nullable SavedBackup saved;
   private boolean needsSweep;
 
   private BackupRun(Repository repository, RunOwner owner, Clock clock, Consumer<String> notes) {
@@ -90,16 +94,15 @@ public final class BackupRun implements AutoCloseable {
     needsSweep = claim.take(notes);
     sweep(); // the store may be full of what a killed run has left
     List<Repository.Listed> backups = repository.list();
-    if (backups.isEmpty()) {
-      return;
-    }
-    try {
-      BackupManifest last = repository.read(backups.get(backups.size() - 1)).manifest();
-      cluster = last.getCluster();
-      hold(SavedBackup.filesOf(last).toList());
-    } catch (ManifestFile.UnreadableException e) {
-      notes.accept(
-          "everything is copied, because the last backup cannot be read: " + e.getMessage());
+    previous = backups.isEmpty() ? null : backups.get(backups.size() - 1).manifest();
+    for (int i = backups.size() - 1; i >= 0 && lastHeader == null; i--) {
+      try {
+        BackupManifest last = repository.read(backups.get(i)).manifest();
+        lastHeader = last.toBuilder().clearGroups().build();
+        hold(SavedBackup.filesOf(last).toList());
+      } catch (ManifestFile.UnreadableException e) {
+        notes.accept("more is copied, because a backup cannot be read: " + e.getMessage());
+      }
     }
   }
 
@@ -169,10 +172,8 @@ public final class BackupRun implements AutoCloseable {
     endFile();
     BackupManifest manifest =
         withPieces(ManifestFile.parse(last.data().toByteArray(), last.file()));
-    if (cluster != null && !cluster.equals(manifest.getCluster())) {
-      throw new IOException(
-          "it has the backups of another cluster: expected '%s', got '%s'; use a place for each"
-              .formatted(cluster, manifest.getCluster()));
+    if (lastHeader != null) {
+      requireSameCluster(lastHeader, manifest);
     }
     Instant time = Repository.timeOf(manifest);
     String text = ManifestFile.print(manifest);
@@ -180,9 +181,26 @@ public final class BackupRun implements AutoCloseable {
     // A run that takes over after the check sees the pending manifest, and keeps its pieces.
     store.put(Layout.RUNS + run + Layout.PENDING, text);
     claim.require();
-    store.put(Layout.manifest(time, run), text);
-    savedTime = time;
-    return new SavedBackup(store, time, manifest);
+    String name = Layout.manifestAfter(previous, time, run);
+    store.put(name, text);
+    saved = new SavedBackup(store, name, time, manifest);
+    return saved;
+  }
+
+  /** The backups of an empty cluster would otherwise hide and displace those of a lost one. */
+  private static void requireSameCluster(BackupManifest last, BackupManifest next)
+      throws IOException {
+    if (!last.getCluster().equals(next.getCluster())) {
+      throw new IOException(
+          "it has the backups of another cluster: expected '%s', got '%s'; use a place for each"
+              .formatted(last.getCluster(), next.getCluster()));
+    }
+    if (!ClusterId.mayShareOrigin(last.getClusterId(), next.getClusterId())) {
+      throw new IOException(
+          ("it has the backups of another cluster with the same name: expected the id %s or a"
+                  + " cluster that was restored from it, got %s; use a place for each")
+              .formatted(last.getClusterId(), next.getClusterId()));
+    }
   }
 
   private BackupManifest withPieces(BackupManifest sent) throws IOException {
@@ -209,14 +227,16 @@ public final class BackupRun implements AutoCloseable {
    * @return the number of deleted backups
    */
   public int prune(@Nullable Duration keep) throws IOException {
-    Instant saved = Objects.requireNonNull(savedTime);
+    SavedBackup own = Objects.requireNonNull(saved);
     store.delete(Layout.RUNS + run + Layout.PENDING);
     List<String> old = List.of();
     if (keep != null) {
-      // One clock that is far ahead, the node's or this one, must not delete all backups.
-      Instant limit = Collections.min(List.of(saved, clock.instant())).minus(keep);
+      // The clocks of the node, of this process and of the store must all call a backup old.
+      Instant limit =
+          Collections.min(List.of(own.time(), clock.instant(), claim.require())).minus(keep);
       old =
           repository.list().stream()
+              .takeWhile(backup -> backup.manifest().compareTo(own.manifestName()) < 0)
               .filter(backup -> backup.time().isBefore(limit))
               .map(Repository.Listed::manifest)
               .toList();

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The names in a repository. Nothing with another name is ever deleted. */
 final class Layout {
-  /** Has one file for each backup, which is named by its time and its run. */
+  /** Has one file for each backup, which is named by its number, its time and its run. */
   static final String MANIFESTS = "manifests/";
 
   /** Has the bytes of all backups. A piece is named by the run that wrote it, and a number. */
@@ -29,8 +29,10 @@ final class Layout {
 
   private static final String RUN = "[0-9a-f]{20}";
   private static final String TIME = "\\d{8}T\\d{6}\\.\\d{3}Z";
-  private static final Pattern MANIFEST = Pattern.compile("(" + TIME + ")-" + RUN + "\\.txt");
-  private static final Pattern OURS = Pattern.compile("(" + TIME + "-)?" + RUN + "[-.].+");
+  private static final int DIGITS = 9;
+  private static final String BACKUP = "\\d{" + DIGITS + "}-(" + TIME + ")-";
+  private static final Pattern MANIFEST = Pattern.compile(BACKUP + RUN + "\\.txt");
+  private static final Pattern OURS = Pattern.compile("(" + BACKUP + ")?" + RUN + "[-.].+");
 
   private static final DateTimeFormatter TIMES =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSSX", Locale.ROOT).withZone(ZoneOffset.UTC);
@@ -42,8 +44,16 @@ final class Layout {
     return "%012x%08x".formatted(now.toEpochMilli(), new SecureRandom().nextInt());
   }
 
-  static String manifest(Instant time, String run) {
-    return MANIFESTS + TIMES.format(time) + "-" + run + ".txt";
+  /**
+   * Names sort by the order of their runs, so a wrong clock cannot make an old backup the newest.
+   *
+   * @param previous the name of the newest manifest; null if there is none
+   */
+  static String manifestAfter(@Nullable String previous, Instant time, String run) {
+    int start = MANIFESTS.length();
+    long last = previous == null ? 0 : Long.parseLong(previous, start, start + DIGITS, 10);
+    return String.format(
+        Locale.ROOT, "%s%09d-%s-%s.txt", MANIFESTS, last + 1, TIMES.format(time), run);
   }
 
   /** The time of the backup for an entry of {@link #MANIFESTS}; null if it is no manifest. */

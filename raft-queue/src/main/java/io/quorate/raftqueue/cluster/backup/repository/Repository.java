@@ -92,7 +92,7 @@ public final class Repository implements AutoCloseable {
     return store;
   }
 
-  /** Returns the backups, the oldest first. */
+  /** Returns the backups in the order in which they were made. */
   public List<Listed> list() throws IOException {
     List<Listed> backups = new ArrayList<>();
     for (Store.Entry entry : store.list(Layout.MANIFESTS)) {
@@ -106,7 +106,7 @@ public final class Repository implements AutoCloseable {
       Instant time = timeOf(readManifest(ManifestFile.NAME, single));
       backups.add(new Listed(time, ManifestFile.NAME, single));
     }
-    backups.sort(Comparator.comparing(Listed::time).thenComparing(Listed::manifest));
+    backups.sort(Comparator.comparing(Listed::manifest));
     return backups;
   }
 
@@ -129,14 +129,18 @@ public final class Repository implements AutoCloseable {
     if (backups.isEmpty()) {
       throw new IOException("it is incomplete, or no backup: expected a manifest there");
     }
-    return backups.stream()
-        .filter(backup -> at == null || !backup.time().isAfter(at))
+    if (at == null) {
+      return backups.get(backups.size() - 1);
+    }
+    List<Listed> byTime = backups.stream().sorted(Comparator.comparing(Listed::time)).toList();
+    return byTime.stream()
+        .filter(backup -> !backup.time().isAfter(at))
         .reduce((earlier, later) -> later)
         .orElseThrow(
             () ->
                 new IOException(
                     "no backup is that old: expected %s or later, got %s"
-                        .formatted(backups.get(0).time(), at)));
+                        .formatted(byTime.get(0).time(), at)));
   }
 
   /** Opens what {@link #find} finds. */
@@ -147,7 +151,10 @@ public final class Repository implements AutoCloseable {
   /** The backup can be used until the repository is closed. */
   public SavedBackup read(Listed backup) throws IOException {
     return new SavedBackup(
-        store, backup.time(), readManifest(backup.manifest(), backup.manifestBytes()));
+        store,
+        backup.manifest(),
+        backup.time(),
+        readManifest(backup.manifest(), backup.manifestBytes()));
   }
 
   BackupManifest readManifest(String name, long bytes) throws IOException {

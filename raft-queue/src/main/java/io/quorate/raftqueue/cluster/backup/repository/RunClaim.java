@@ -12,7 +12,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -97,17 +96,16 @@ final class RunClaim {
       throws IOException {
     Store.Entry claim = Objects.requireNonNull(files.get(other + Layout.CLAIM));
     Instant lastSign = files.getOrDefault(other + Layout.ALIVE, claim).modified();
-    if (lastSign.plus(LEASE).isBefore(begun.plus(waited))) {
+    if (lastSign.plus(LEASE).isBefore(begun.plus(waited)) || owner.seesEnded(readOwner(claim))) {
       return true;
     }
-    Optional<Boolean> isRunning = owner.seesRunning(readOwner(claim));
-    boolean isAlive = isRunning.orElse(lastSign.isAfter(begun.plus(POLL)));
+    boolean isAlive = lastSign.isAfter(begun.plus(POLL));
     if ((isAlive && other.compareTo(run) < 0) || waited.compareTo(LEASE.multipliedBy(2)) > 0) {
       throw new IOException(
           "another backup has been running there since "
               + claim.modified().truncatedTo(ChronoUnit.SECONDS));
     }
-    return !isRunning.orElse(true);
+    return false;
   }
 
   private String readOwner(Store.Entry claim) throws IOException {

@@ -3,7 +3,6 @@ package io.quorate.raftqueue.cluster.backup.repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -31,11 +30,15 @@ record RunOwner(String machine, long pid) {
     return pid + " " + machine + "\n";
   }
 
-  /** Whether the process that another owner has printed still runs; empty if it is elsewhere. */
-  Optional<Boolean> seesRunning(String other) {
+  /**
+   * Whether the process that another owner has printed is known to have ended. An id in use proves
+   * nothing, because a new container can get the namespace and the ids of an earlier one.
+   */
+  boolean seesEnded(String other) {
     Matcher owner = TEXT.matcher(other);
-    return !machine.isEmpty() && owner.matches() && owner.group(2).equals(machine)
-        ? Optional.of(ProcessHandle.of(Long.parseLong(owner.group(1))).isPresent())
-        : Optional.empty();
+    return !machine.isEmpty()
+        && owner.matches()
+        && owner.group(2).equals(machine)
+        && ProcessHandle.of(Long.parseLong(owner.group(1))).isEmpty();
   }
 }

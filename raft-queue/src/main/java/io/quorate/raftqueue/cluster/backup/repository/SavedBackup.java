@@ -5,6 +5,7 @@ import io.quorate.log.v1.BackupManifest;
 import io.quorate.log.v1.BackupPiece;
 import io.quorate.raftqueue.fetch.Fetch;
 import io.quorate.raftqueue.fetch.FetchTarget;
+import io.quorate.raftqueue.fetch.FileSource;
 import io.quorate.raftqueue.fetch.Range;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -24,13 +25,18 @@ import java.util.stream.Stream;
 /** One backup of a {@link Repository}, whose files can be read. Thread-safe. */
 public final class SavedBackup {
 
+  static final String DELETED =
+      "it was deleted meanwhile, as a run with --keep does when it is old";
+
   private final StoreCalls store;
+  private final String manifestName;
   private final Instant time;
   private final BackupManifest manifest;
   private final Map<String, BackupFile> files = new LinkedHashMap<>();
 
-  SavedBackup(StoreCalls store, Instant time, BackupManifest manifest) {
+  SavedBackup(StoreCalls store, String manifestName, Instant time, BackupManifest manifest) {
     this.store = store;
+    this.manifestName = manifestName;
     this.time = time;
     this.manifest = manifest;
     filesOf(manifest).forEach(file -> files.put(file.getName(), file));
@@ -38,6 +44,10 @@ public final class SavedBackup {
 
   static Stream<BackupFile> filesOf(BackupManifest manifest) {
     return manifest.getGroupsList().stream().flatMap(group -> group.getFilesList().stream());
+  }
+
+  String manifestName() {
+    return manifestName;
   }
 
   public BackupManifest manifest() {
@@ -111,7 +121,7 @@ public final class SavedBackup {
           try (FileChannel channel =
               FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
             for (BackupPiece piece : piecesOf(target.getValue())) {
-              StoredPieces.fetch(store, fetch, piece, new Appender(channel, channel.position()));
+              fetch(fetch, piece, new Appender(channel, channel.position()));
             }
             channel.force(true);
           }
@@ -140,7 +150,7 @@ public final class SavedBackup {
   public byte[] readAll(BackupFile file) throws IOException {
     ByteBuffer all = ByteBuffer.allocate(Math.toIntExact(file.getSize()));
     for (BackupPiece piece : piecesOf(file)) {
-      StoredPieces.fetch(store, new Fetch(() -> {}), piece, new BufferTarget(all));
+      fetch(new Fetch(() -> {}), piece, new BufferTarget(all));
     }
     return all.array();
   }
@@ -148,7 +158,7 @@ public final class SavedBackup {
   /** Verifies a file, and then reads it again, so that no parser sees damage. */
   public InputStream open(BackupFile file) throws IOException {
     for (BackupPiece piece : piecesOf(file)) {
-      StoredPieces.fetch(store, new Fetch(() -> {}), piece, FetchTarget.NOWHERE);
+      fetch(new Fetch(() -> {}), piece, FetchTarget.NOWHERE);
     }
     return new BufferedInputStream(new Content(file), StoreCalls.READ_BYTES);
   }
@@ -168,7 +178,26 @@ public final class SavedBackup {
       }
       start += piece.getSize();
     }
-    return store.fetch(ranges);
+    try {
+      return store.fetch(ranges);
+    } catch (FileSource.GoneException e) {
+      throw explain(e);
+    }
+  }
+
+  private void fetch(Fetch fetch, BackupPiece piece, FetchTarget target) throws IOException {
+    try {
+      StoredPieces.fetch(store, fetch, piece, target);
+    } catch (FileSource.GoneException e) {
+      throw explain(e);
+    }
+  }
+
+  /** A reader needs no right to write, so no run knows that a backup is in use. */
+  private IOException explain(FileSource.GoneException missing) throws IOException {
+    return isInRepository() && !store.sizes(Layout.MANIFESTS).containsKey(manifestName)
+        ? new IOException(DELETED, missing)
+        : missing;
   }
 
   private final class Content extends InputStream {

@@ -40,13 +40,20 @@ public final class Verification {
     this.stored = new StoredPieces(repository.store());
   }
 
-  /** Leaves out a backup that a run deletes meanwhile, whose pieces are rightly missing. */
+  /**
+   * Leaves out a backup that a run deletes meanwhile, whose pieces are rightly missing.
+   *
+   * @throws IOException if none remains
+   */
   public List<Verdict> run(List<Repository.Listed> backups) throws IOException {
     Map<Repository.Listed, Verdict> verdicts = new LinkedHashMap<>();
     for (Repository.Listed backup : backups) {
       verdicts.put(backup, new Verdict(backup.time(), findProblems(backup)));
     }
     verdicts.keySet().retainAll(new HashSet<>(repository.list()));
+    if (verdicts.isEmpty()) {
+      throw new IOException(SavedBackup.DELETED);
+    }
     return List.copyOf(verdicts.values());
   }
 

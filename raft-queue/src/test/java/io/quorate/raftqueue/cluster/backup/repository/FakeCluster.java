@@ -7,6 +7,7 @@ import io.quorate.log.v1.BackupHoldings;
 import io.quorate.log.v1.BackupManifest;
 import io.quorate.log.v1.HeldGroup;
 import io.quorate.raftqueue.api.admin.Backup;
+import io.quorate.raftqueue.api.cluster.ClusterId;
 import io.quorate.raftqueue.raft.RaftGroup;
 import java.io.IOException;
 import java.time.Instant;
@@ -25,6 +26,7 @@ final class FakeCluster {
   private final Map<String, byte[]> files = new TreeMap<>();
   private int nextName;
   String name = "prod";
+  String id = ClusterId.random();
 
   FakeCluster(long seed) {
     random = new Random(seed);
@@ -91,6 +93,7 @@ final class FakeCluster {
         BackupManifest.newBuilder()
             .setVersion(ManifestFile.WHOLE_FILES)
             .setCluster(name)
+            .setClusterId(id)
             .setTime(time.toString())
             .addGroups(group)
             .build();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.quorate.log.v1.BackupFile;
 import io.quorate.raftqueue.api.admin.Backup;
+import io.quorate.raftqueue.api.cluster.ClusterId;
 import io.quorate.raftqueue.fetch.Fetch;
 import io.quorate.raftqueue.system.DurableFiles;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -121,6 +123,52 @@ class RepositoryTest {
   }
 
   @Test
+  void theLastRunHasTheNewestBackupWhateverTheClocksSay() throws IOException {
+    backUp(0, null);
+    backUp(10_000, null);
+    backUp(2, null);
+    cluster.change();
+    backUp(1, null);
+    try (Repository repository = repository()) {
+      assertThat(FakeCluster.contentOf(repository.open(null))).isEqualTo(cluster.content());
+      assertThat(repository.open(MONDAY.plus(DAY.multipliedBy(3))).time())
+          .isEqualTo(MONDAY.plus(DAY.multipliedBy(2)));
+    }
+  }
+
+  @Test
+  void theClockOfTheStoreKeepsBackupsIfBothOthersAreAhead() throws IOException {
+    MemoryStore store = new MemoryStore();
+    try (Repository repository = Repository.of(store)) {
+      for (Instant time : List.of(store.now, store.now.plus(DAY.multipliedBy(1_000)))) {
+        Clock clock = Clock.fixed(time, ZoneOffset.UTC);
+        try (BackupRun run = BackupRun.begin(repository, new RunOwner("", 1), clock, notes::add)) {
+          FakeCluster.save(run, cluster.send(run.beginAttempt(), time));
+          assertThat(run.prune(DAY)).isZero();
+        }
+      }
+    }
+  }
+
+  @Test
+  void aReaderLearnsThatItsBackupWasDeleted() throws IOException {
+    backUp(0, null);
+    try (Repository repository = repository()) {
+      List<Repository.Listed> listed = repository.list();
+      SavedBackup backup = repository.open(null);
+      BackupFile state = backup.file("catalog/state");
+
+      backUp(2, DAY);
+
+      assertThatThrownBy(() -> backup.open(state)).hasMessageContaining("was deleted meanwhile");
+      assertThatThrownBy(() -> backup.read(state, 0, 1))
+          .hasMessageContaining("was deleted meanwhile");
+      assertThatThrownBy(() -> new Verification(repository, new Fetch(() -> {})).run(listed))
+          .hasMessageContaining("was deleted meanwhile");
+    }
+  }
+
+  @Test
   void verifyFindsEachChangedByteAndEachOtherLength() throws IOException {
     backUp(0, null);
     cluster.change();
@@ -206,6 +254,21 @@ class RepositoryTest {
     assertThat(files()).noneMatch(file -> file.toString().contains(run));
   }
 
+  /** A new container often gets the namespace and the process id of one that has ended. */
+  @Test
+  void aKilledRunWhoseProcessIdIsInUseAgainIsTakenOver() throws IOException {
+    MemoryStore store = new MemoryStore();
+    byte[] owner = RunOwner.ofThisProcess().print().getBytes(StandardCharsets.UTF_8);
+    String claim = Layout.RUNS + Layout.newRun(MONDAY) + Layout.CLAIM;
+    store.put(claim, owner, store.now.minus(RunClaim.LEASE));
+
+    try (Repository repository = Repository.of(store)) {
+      repository.beginRun(notes::add).close();
+    }
+
+    assertThat(store.names()).isEmpty();
+  }
+
   @Test
   void otherFilesAreNeverTouched() throws IOException {
     Path foreign = Files.writeString(directory.resolve("notes.txt"), "mine");
@@ -228,6 +291,24 @@ class RepositoryTest {
     assertThatThrownBy(() -> backUp(9, DAY)).hasMessageContaining("expected 'prod', got 'test'");
 
     assertThat(files()).isEqualTo(before);
+  }
+
+  /** Nodes that have lost their disks found an empty cluster, and the nightly job goes on. */
+  @Test
+  void aClusterThatWasFoundedAnewIsRefusedAndARestoredOneGoesOn() throws IOException {
+    String lost = cluster.id;
+    backUp(0, null);
+    backUp(1, null);
+    Files.writeString(files().get(1), "the newest manifest is damaged");
+    List<Path> before = files();
+    cluster.id = ClusterId.random();
+
+    assertThatThrownBy(() -> backUp(9, DAY)).hasMessageContaining("another cluster");
+    assertThat(files()).containsAll(before);
+
+    cluster.id = ClusterId.restoredFrom(ClusterId.restoredFrom(lost));
+    backUp(9, DAY);
+    assertThat(verify()).isEmpty();
   }
 
   @Test
