@@ -98,7 +98,6 @@ nav:
       - docs/metrics.md
       - docs/limits.md
       - docs/work-limits.md
-      - docs/limitations.md
       - docs/glossary.md
       - docs/benchmarks.md
       - docs/results.md

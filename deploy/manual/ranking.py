@@ -15,7 +15,6 @@ LISTS = (
     "CHANGELOG",
     "CONTRIBUTING",
     "docs/benchmarks",
-    "docs/limitations",
     "docs/reference/",
     "docs/results",
     "docs/upgrade-notes",
