@@ -159,7 +159,7 @@ sizing:
   what-a-backlog-takes: messages paged paging disk long queue
   what-the-number-of-queues-costs: how many maximum queues
 stomp:
-  "": web stomp websocket browser
+  ports-and-websockets: web stomp websocket browser
 streams:
   retention: stream retention max-age segment truncate
   read-with-amqp: x-stream-offset timestamp filter
