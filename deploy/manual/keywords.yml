@@ -38,6 +38,8 @@ dead-letters:
   retries: retry count delay backoff exponential jitter multiplier requeue failed nack reject delivery limit max attempts redelivery
   what-counts-as-an-attempt: retry-counts failures x-acquired-count x-delivery-count nack 4.3 restart
   dead-letters: dlx dlq dead letter exchange queue x-death cycle ttl retry
+  when-no-queue-takes-a-dead-letter: at-least-once dead lettering strategy
+  when-the-source-queue-is-deleted: amq.deleted remnant
 deduplication:
   "": deduplicate dedup plugin idempotent
 definitions-in-git:
@@ -50,6 +52,7 @@ delivery-guarantees:
 failover:
   "": publisher confirms durability persistent fsync high availability ha node failure data loss
   clients-of-the-failed-node: reconnect automatic connection recovery
+  when-two-nodes-do-not-reach-each-other: network partition split brain pause_minority
 federation:
   "": federated exchange queue upstream downstream
 finding-messages:
