@@ -26,7 +26,7 @@ USAGE = f"""\
        {COMMAND} on SERVER SCRIPT [--seed N]
        {COMMAND} prepare | stop [--seed N] | wipe [--seed N]"""
 DESCRIPTION = """\
-Plays a month of production on three servers: see docs/contributing/long-run.md. It needs root.
+Plays a month of production on three servers: see docs/contributing/chaos.md. It needs root.
 
   on       runs a script on a server, where "quorate" is logged in
   prepare  only installs and builds what a run needs

@@ -1,6 +1,6 @@
 /**
  * Incidents that users of other brokers have reported, replayed on three nodes. They run only if
- * they are named. docs/contributing/incidents.md has their sources.
+ * they are named. docs/contributing/chaos.md has their sources.
  */
 @NullMarked
 package io.quorate.chaos.incidents;

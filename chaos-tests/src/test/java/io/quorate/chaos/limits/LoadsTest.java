@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 /** A new row of {@code docs/limits.md} needs a load for {@link LimitsIT}. */
 class LoadsTest {
-  /** {@code docs/contributing/limits.md} gives the reasons. */
+  /** {@code docs/contributing/chaos.md} gives the reasons. */
   private static final List<String> WITHOUT_LOAD =
       List.of(
           "characters in such an expression, if it has the flag `i`",

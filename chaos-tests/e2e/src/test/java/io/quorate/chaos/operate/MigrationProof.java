@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The test behind {@code chaos-tests/prove migration}: see docs/contributing/everything.md. */
+/** The test behind {@code chaos-tests/prove migration}: see docs/contributing/chaos.md. */
 class MigrationProof {
   private static final long FIRST = Long.getLong("quorate.migration.first", 1);
   private static final int SEEDS = Integer.getInteger("quorate.migration.seeds", 50);
