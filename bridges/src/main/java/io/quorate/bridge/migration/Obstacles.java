@@ -217,10 +217,6 @@ final class Obstacles {
         withSetting("delivery-limit", "0"::equals),
         "with a delivery limit of 0, RabbitMQ drops the messages that are under way when the migration"
             + " reconnects or changes direction. Raise the limit to 3, or let the queue run empty before its consumers move");
-    announce(
-        withSetting("max-length-bytes", value -> true),
-        "max-length-bytes counts properties too in Quorate. The backlog gets extra room, but"
-            + " afterwards the queue holds fewer messages: raise the limit if it is tight");
   }
 
   /** The queues and policies that have such a value for a key. */
