@@ -59,7 +59,7 @@ public final class PolicyCommand extends CommandGroup {
       @Parameters(paramLabel = "NAME", description = "Name of the policy.") String name,
       @Parameters(
               paramLabel = "PATTERN",
-              description = "A regular expression (RE2), found anywhere in the name of a queue.")
+              description = "A regular expression, found anywhere in the name of a queue.")
           String pattern,
       @Parameters(
               paramLabel = "KEY=VALUE",
