@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -106,6 +109,50 @@ class VhostFromBackupTest extends NodeFixture {
     assertThat(definitions()).isEqualTo(saved);
     assertEachMessageOnce();
     assertThat(quorate.succeed("queue list --vhost /")).contains("neighbour 0");
+  }
+
+  @Test
+  void aChangedQueueReturnsWithItsPreviousArgumentsAndItsTenants() throws Exception {
+    quorate.succeed("vhost set shop --limit max-queues=9");
+    String declared = "{'durable': true, 'arguments': {'x-tenant-key': 'header:customer'}}";
+    put("queues/shop/fair", declared);
+    quorate.succeed("queue change --vhost shop fair --argument x-tenant-max-unacked=2");
+    for (String customer : List.of("large", "large", "small")) {
+      quorate.succeed("message publish --vhost shop fair job --header customer=" + customer);
+    }
+    put("vhosts/shop", "{'default_queue_type': 'quorum'}");
+    quorate.succeed("cluster backup " + backup);
+    quorate.succeed("vhost delete shop --forever");
+
+    quorate.succeed(restore);
+
+    JsonObject queue = api.get("queues/shop/fair");
+    assertThat(queue.get("type").getAsString()).isEqualTo("classic");
+    assertThat(queue.getAsJsonObject("arguments").keySet()).contains("x-tenant-max-unacked");
+    assertThat(queue.get("previous_arguments"))
+        .hasToString("{\"x-tenant-key\":\"header:customer\"}");
+    put("queues/shop/fair", declared);
+    assertThat(quorate.succeed("queue tenants --vhost shop fair")).contains("large 2", "small 1");
+  }
+
+  @Test
+  void whatAClientHasDeclaredReturnsEvenIfItLooksLikeASlip() throws Exception {
+    quorate.succeed("vhost set shop --limit max-queues=9");
+    ConnectionFactory factory = factory(node.amqpPort());
+    factory.setVirtualHost("shop");
+    try (Connection connection = factory.newConnection()) {
+      Channel channel = connection.createChannel();
+      channel.exchangeDeclare("spaced ", "fanout", true);
+      channel.queueDeclare("typed", true, false, false, Map.of("x-max-lenght", 5));
+      channel.queueBind("typed", "spaced ", "");
+    }
+    quorate.succeed("cluster backup " + backup);
+    Set<String> withSlips = definitions();
+    quorate.succeed("vhost delete shop --forever");
+
+    quorate.succeed(restore);
+
+    assertThat(definitions()).isEqualTo(withSlips);
   }
 
   @Test

@@ -4,6 +4,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
@@ -14,10 +15,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The definitions of one virtual host in a backup, as files for the import. Unlike the export of a
- * virtual host, they have its settings and the permissions in it.
+ * virtual host, they have its settings, the permissions in it, and the previous arguments of its
+ * queues.
  */
 public final class VhostFile {
 
@@ -25,6 +28,11 @@ public final class VhostFile {
   private static final String PARAMETERS = "parameters";
   private static final String QUEUES = "queues";
   private static final String BINDINGS = "bindings";
+  private static final String PREVIOUS = "previous_arguments";
+
+  /** The import refuses the slips of a file that does not name the broker that has written it. */
+  private static final List<String> ORIGIN = List.of("rabbit_version", "product_name");
+
   private static final List<String> TOPOLOGY = List.of("exchanges", QUEUES, BINDINGS);
   private static final List<String> PERMISSIONS = List.of("permissions", "topic_permissions");
   private static final List<String> LISTS =
@@ -50,8 +58,14 @@ public final class VhostFile {
         saved.parameters().stream().map(ParameterDefinition::component).collect(Collectors.toSet());
     StringWriter all = new StringWriter();
     new DefinitionsWriter(saved, components, null, true, all).write();
-    return parse(all.toString(), vhost)
-        .keep(QUEUES, queue -> isDeclared(saved, vhost, text(queue, "name")))
+    VhostFile own = parse(all.toString(), vhost);
+    for (JsonObject item : own.items(QUEUES)) {
+      QueueDefinition queue = saved.queue(vhost, text(item, "name"));
+      if (queue != null && queue.previousArguments() != null) {
+        item.add(PREVIOUS, JsonValues.sorted(queue.previousArguments()));
+      }
+    }
+    return own.keep(QUEUES, queue -> isDeclared(saved, vhost, text(queue, "name")))
         .keep(
             BINDINGS,
             binding ->
@@ -91,7 +105,32 @@ public final class VhostFile {
 
   /** The exchanges, queues and bindings. */
   public VhostFile topology() {
-    return only(TOPOLOGY);
+    VhostFile topology = only(TOPOLOGY);
+    topology.items(QUEUES).forEach(queue -> queue.remove(PREVIOUS));
+    return topology;
+  }
+
+  /**
+   * The queues that have previous arguments, which an import cannot give them.
+   *
+   * @param defaultType see {@link QueueItem#newArguments}
+   */
+  public List<NewQueue> changedQueues(@Nullable String defaultType) {
+    return items(QUEUES).stream()
+        .filter(item -> item.has(PREVIOUS))
+        .map(JsonItem::new)
+        .map(
+            item -> {
+              QueueItem queue = QueueItem.of(item, warning -> {});
+              return new NewQueue(
+                  item.text("name"),
+                  queue.durable(),
+                  false,
+                  queue.autoDelete(),
+                  queue.newArguments(defaultType),
+                  item.item(PREVIOUS).table());
+            })
+        .toList();
   }
 
   /** The policies and the operator policies. */
@@ -124,6 +163,7 @@ public final class VhostFile {
   /** Returns a copy. Its items are copies too, but share their values. */
   private VhostFile only(List<String> lists) {
     JsonObject part = new JsonObject();
+    ORIGIN.stream().filter(file::has).forEach(field -> part.add(field, file.get(field)));
     for (String list : lists) {
       JsonArray copies = new JsonArray();
       for (JsonObject item : items(list)) {

@@ -24,9 +24,9 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 record MemoryInterceptor(Services services, Semaphore uploads) implements ServerInterceptor {
   private static final Set<String> WITH_FILE =
-      Set.of("ImportDefinitions", "DiffDefinitions", "ApplyDefinitions");
+      Set.of("ImportDefinitions", "DiffDefinitions", "ApplyDefinitions", "RestoreVhost");
   private static final Set<String> WITH_MESSAGES =
-      Set.of("PublishMessage", "GetTransformedMessage", "RestoreQueue", "RestoreMessages", "RestoreVhost");
+      Set.of("PublishMessage", "GetTransformedMessage", "RestoreQueue", "RestoreMessages");
 
   private static boolean isAmong(Set<String> methods, ServerCall<?, ?> call) {
     return methods.contains(String.valueOf(call.getMethodDescriptor().getBareMethodName()));

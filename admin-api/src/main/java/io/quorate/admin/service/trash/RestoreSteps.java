@@ -31,9 +31,6 @@ final class RestoreSteps {
 
   static final int MAX_REASONS = 10;
 
-  /** So many changes are requested together, so that they share entries of the log. */
-  private static final int AT_ONCE = 100;
-
   private final Services services;
   private final UserDefinition user;
   private final String vhost;
@@ -99,19 +96,7 @@ final class RestoreSteps {
 
   private <T> CompletableFuture<?> attemptAll(
       List<T> all, Function<T, CompletableFuture<?>> change, AtomicInteger made) {
-    CompletableFuture<?> done = completedFuture(null);
-    for (int from = 0; from < all.size(); from += AT_ONCE) {
-      List<T> some = all.subList(from, Math.min(all.size(), from + AT_ONCE));
-      done =
-          done.thenComposeAsync(
-              before ->
-                  CompletableFuture.allOf(
-                      some.stream()
-                          .map(one -> attempt(one, change, made))
-                          .toArray(CompletableFuture<?>[]::new)),
-              services.executor());
-    }
-    return done;
+    return Batches.run(all, one -> attempt(one, change, made), services.executor());
   }
 
   private <T> CompletableFuture<?> attempt(

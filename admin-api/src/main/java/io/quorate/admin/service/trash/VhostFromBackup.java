@@ -9,6 +9,8 @@ import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.BackupProgress;
 import io.quorate.admin.v1.BackupUpload;
 import io.quorate.admin.v1.RestoredDefinitions;
+import io.quorate.raftqueue.api.access.QueueDeclarations;
+import io.quorate.raftqueue.api.access.QueueDeclarations.NewQueue;
 import io.quorate.raftqueue.api.catalog.Catalog;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
@@ -17,6 +19,7 @@ import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.failure.RefusedException.Reason;
 import io.quorate.raftqueue.api.rights.Permissions;
 import java.io.StringReader;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -49,6 +52,10 @@ public final class VhostFromBackup {
     this.user = user;
     this.vhost = request.getVhost();
     this.backupTime = request.getSource();
+    long maxBytes = CallMemory.maxDefinitionsBytes(services);
+    if (request.getData().size() > maxBytes) {
+      throw new RefusedException(Reason.COMMAND_INVALID, CallMemory.whyTooLarge(maxBytes));
+    }
     String text =
         CallMemory.requireFewDefinitions(
             request.getData().toStringUtf8(), services.broker().memory());
@@ -91,7 +98,30 @@ public final class VhostFromBackup {
         .setExchanges(file.count("exchanges"))
         .setQueues(file.count("queues"))
         .setBindings(file.count("bindings"));
-    return prepared.thenCompose(done -> take(file.topology())).thenApply(done -> result());
+    return prepared
+        .thenComposeAsync(done -> declareChangedQueues(), services.executor())
+        .thenCompose(done -> take(file.topology()))
+        .thenApply(done -> result());
+  }
+
+  /** They come before the import, which would declare them without their previous arguments. */
+  private CompletableFuture<?> declareChangedQueues() {
+    Catalog catalog = services.catalog();
+    List<NewQueue> missing =
+        file.changedQueues(services.broker().defaultQueueType(catalog.vhost(vhost))).stream()
+            .filter(queue -> catalog.queue(vhost, queue.name()) == null)
+            .toList();
+    return Batches.run(missing, this::declare, services.executor());
+  }
+
+  /** The import is refused for the same reason, and reports it. */
+  private CompletableFuture<?> declare(NewQueue queue) {
+    return change(new QueueDeclarations(services.broker()).place(vhost, queue, null))
+        .exceptionallyCompose(
+            failure ->
+                RefusedException.is(failure, Reason.PRECONDITION_FAILED)
+                    ? completedFuture(null)
+                    : CompletableFuture.failedFuture(failure));
   }
 
   public CompletableFuture<BackupProgress> end() {
