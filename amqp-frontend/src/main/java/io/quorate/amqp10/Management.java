@@ -285,7 +285,7 @@ final class Management {
     described.put("auto_delete", queue.autoDelete());
     described.put("exclusive", queue.exclusive());
     described.put("type", queue.type());
-    described.put("arguments", describe(queue.arguments()));
+    described.put("arguments", describe(queue.userArguments()));
     described.put("replicas", new ArrayValue(replicas(queue.ref())));
     return described;
   }

@@ -1,10 +1,12 @@
 package io.quorate.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +24,9 @@ import org.junit.jupiter.api.Timeout;
 class HeldRestoreTest extends NodeFixture {
 
   private static final List<String> SHORT_LIVED = List.of("aging", "own", "idle");
+
+  private static final String HOLD = "x-restore-hold";
+  private static final int HOUR_MS = 3_600_000;
 
   private Path backup;
 
@@ -88,7 +93,7 @@ class HeldRestoreTest extends NodeFixture {
     assertThat(quorate("backup release --plan"))
         .contains(SHORT_LIVED)
         .contains("are held for 3 queues");
-    assertThat(quorate("definitions export")).doesNotContain("x-restore-hold");
+    assertThat(quorate("definitions export")).doesNotContain(HOLD);
 
     assertThat(quorate("backup release aging")).contains("now apply to 1 queue");
     awaitAsserted(() -> assertThat(quorate("queue peek aging")).doesNotContain("saved"));
@@ -158,12 +163,92 @@ class HeldRestoreTest extends NodeFixture {
     awaitAsserted(() -> assertThat(quorate("trash list")).doesNotContain("orders", "billing"));
   }
 
+  /** Leaves the queue 'jobs' with a hold and one message. */
+  private void restoreJobs() throws Exception {
+    quorate("queue declare jobs --argument x-message-ttl=" + HOUR_MS);
+    quorate("message publish jobs saved");
+    quorate("cluster backup " + backup);
+    quorate("queue delete jobs --forever");
+    assertThat(quorate("backup restore " + backup + " jobs")).contains("are held");
+  }
+
+  private void redeclareJobs(Map<String, Object> arguments) throws Exception {
+    try (Connection connection = connect()) {
+      connection.createChannel().queueDeclare("jobs", true, false, false, arguments);
+    }
+  }
+
+  /** In {@code arguments} an apostrophe stands for a double quote. */
+  private Path fileWithQueue(String name, String arguments) throws Exception {
+    String json =
+        "{'queues': [{'vhost': '/', 'name': '%s', 'type': 'classic', 'arguments': {%s}}]}";
+    return Files.writeString(
+        directory.resolve(name + ".json"), json.formatted(name, arguments).replace('\'', '"'));
+  }
+
+  private String showJobs() throws Exception {
+    return quorate("queue show jobs") + callApi("GET", "queues/%2F/jobs", "").body();
+  }
+
+  @Test
+  void aHoldOutlastsChangesOfTheQueueAndIsNoneOfItsArguments() throws Exception {
+    restoreJobs();
+    Path export = Files.writeString(directory.resolve("all.json"), quorate("definitions export"));
+    quorate("definitions diff " + export + " --prune --check");
+    assertThat(showJobs()).contains("until you run 'quorate backup release'").doesNotContain(HOLD);
+
+    assertThat(quorate("queue change jobs --argument x-message-ttl=2")).doesNotContain(HOLD);
+    assertThat(showJobs()).contains("Previous: x-message-ttl=" + HOUR_MS).doesNotContain(HOLD);
+    redeclareJobs(Map.of("x-message-ttl", HOUR_MS));
+    redeclareJobs(Map.of("x-message-ttl", 2, HOLD, 0));
+    assertThatThrownBy(() -> redeclareJobs(Map.of("x-message-ttl", 3)))
+        .rootCause()
+        .hasMessageContaining("inequivalent arg 'x-message-ttl'")
+        .hasMessageNotContaining(HOLD);
+    assertThat(quorate("queue change jobs --argument x-message-ttl=" + HOUR_MS))
+        .doesNotContain(HOLD, "refused");
+    Path shorter = fileWithQueue("jobs", "'x-message-ttl': 1");
+    assertThat(quorate("definitions diff " + shorter) + quorate("definitions apply " + shorter))
+        .contains("x-message-ttl")
+        .doesNotContain(HOLD);
+    assertThat(quorate("definitions diff " + fileWithQueue("other", "") + " --prune --force"))
+        .contains("jobs")
+        .doesNotContain(HOLD);
+
+    quorate("message publish jobs new");
+    awaitAsserted(
+        () -> assertThat(quorate("queue peek jobs")).contains("saved").doesNotContain("new"));
+    assertThat(quorate("backup release")).contains("now apply to 1 queue");
+    awaitAsserted(() -> assertThat(quorate("queue peek jobs")).doesNotContain("saved"));
+    assertThat(showJobs()).doesNotContain(HOLD, "backup release");
+  }
+
+  @Test
+  void noChangeAndNoFileSetsOrEndsAHold() throws Exception {
+    restoreJobs();
+    quorate("queue declare free");
+    for (String change :
+        List.of(
+            "jobs --remove-argument " + HOLD,
+            "jobs --argument " + HOLD + "=0",
+            "free --argument " + HOLD + "=true")) {
+      assertThat(new CommandCalls(node).fail("queue change " + change))
+          .contains(HOLD + " cannot change");
+    }
+
+    String held = "'" + HOLD + "': true";
+    quorate("definitions apply " + fileWithQueue("jobs", "'" + HOLD + "': false"));
+    quorate("definitions apply " + fileWithQueue("free", held));
+    quorate("definitions apply " + fileWithQueue("applied", held));
+    quorate("definitions import " + fileWithQueue("imported", held));
+
+    assertThat(quorate("backup release --plan")).contains("jobs", "are held for 1 queue");
+  }
+
   @Test
   void noClientCanDeclareAHoldAndNoMistypedNameIsReleased() throws Exception {
     try (Connection connection = connect()) {
-      connection
-          .createChannel()
-          .queueDeclare("mine", true, false, false, Map.of("x-restore-hold", true));
+      connection.createChannel().queueDeclare("mine", true, false, false, Map.of(HOLD, true));
     }
 
     assertThat(quorate("backup release --plan")).contains("nothing is held");

@@ -77,7 +77,7 @@ record Definition(Key key, CatalogChange change, int line, @Nullable QueueDefini
   }
 
   private static Definition of(QueueDefinition queue) {
-    CatalogChange declaration = queue.toDeclaration();
+    CatalogChange declaration = queue.withArguments(queue.userArguments()).toDeclaration();
     return new Definition(keyOf(declaration), declaration, 0, queue);
   }
 

@@ -13,7 +13,6 @@ import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.ParameterDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
-import io.quorate.raftqueue.api.catalog.RestoreHold;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
@@ -310,7 +309,7 @@ final class DefinitionsWriter {
         out.name("name").value(queue.name());
         out.name("type").value(queue.type());
         out.name("durable").value(queue.durable()).name("auto_delete").value(queue.autoDelete());
-        writeField("arguments", RestoreHold.without(queue.arguments()));
+        writeField("arguments", queue.userArguments());
         out.endObject();
       }
     }

@@ -9,6 +9,7 @@ import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.RestoreHold;
 import io.quorate.raftqueue.api.problems.QueueProblem;
 import io.quorate.raftqueue.api.stats.QueueAges;
 import io.quorate.raftqueue.api.stats.QueueDetails;
@@ -186,7 +187,8 @@ record QueueView(
           queue.durable(),
           queue.autoDelete(),
           queue.exclusive(),
-          queue.arguments(),
+          // Terraform replaces a queue whose arguments differ from those that it has declared.
+          RestoreHold.without(queue.arguments()),
           queue.previousArguments(),
           node,
           figures.state(),

@@ -41,7 +41,7 @@ record QueueLink(Federation federation, Upstream upstream, QueueDefinition queue
             upstream.uris(),
             upstream.user(),
             upstreamName(),
-            upstream.isLocal() ? queue.arguments() : null,
+            upstream.isLocal() ? queue.userArguments() : null,
             null,
             CONSUMER,
             upstream.consumerTag()),
@@ -77,7 +77,11 @@ record QueueLink(Federation federation, Upstream upstream, QueueDefinition queue
         if (!declarer.hasQueue(upstreamName())) {
           declarer.declare(
               new NewQueue(
-                  upstreamName(), queue.durable(), false, queue.autoDelete(), queue.arguments()));
+                  upstreamName(),
+                  queue.durable(),
+                  false,
+                  queue.autoDelete(),
+                  queue.userArguments()));
           hasDeclared = true;
         }
       }

@@ -5,10 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.quorate.bridge.PlainTables;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
-import io.quorate.raftqueue.api.catalog.ExtraRoom;
 import io.quorate.raftqueue.api.catalog.InternalQueues;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
-import io.quorate.raftqueue.api.catalog.RestoreHold;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -61,7 +59,7 @@ record Topology(
           queue.durable(),
           queue.exclusive(),
           queue.autoDelete(),
-          PlainTables.of(RestoreHold.without(ExtraRoom.NONE.into(queue.arguments()))),
+          PlainTables.of(queue.userArguments()),
           false);
     }
 

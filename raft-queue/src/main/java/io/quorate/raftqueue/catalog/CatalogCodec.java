@@ -115,6 +115,8 @@ public final class CatalogCodec {
           .setFrom(TableCodec.encode(c.from()))
           .setTo(TableCodec.encode(c.to()))
           .setIsStrict(c.isStrict());
+    } else if (change instanceof CatalogChange.HoldQueue c) {
+      operation.getHoldQueueBuilder().setQueueId(c.id()).setUpTo(c.upTo());
     } else if (change instanceof DeleteQueue c) {
       operation.setDeleteQueue(CatalogOperation.DeleteQueue.newBuilder().setQueueId(c.id()));
     } else if (change instanceof DeleteReplacedQueue c) {
@@ -207,6 +209,9 @@ public final class CatalogCodec {
             TableCodec.decode(c.getTo()),
             c.getIsStrict());
       }
+      case HOLD_QUEUE ->
+          new CatalogChange.HoldQueue(
+              operation.getHoldQueue().getQueueId(), operation.getHoldQueue().getUpTo());
       case DELETE_QUEUE -> {
         CatalogOperation.DeleteQueue c = operation.getDeleteQueue();
         if (c.getLeavesRemnant()) {

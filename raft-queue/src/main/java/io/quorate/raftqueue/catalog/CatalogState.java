@@ -25,6 +25,7 @@ import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.Remnant;
+import io.quorate.raftqueue.api.catalog.RestoreHold;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.TransitQueue;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
@@ -43,6 +44,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -163,6 +165,8 @@ final class CatalogState {
       return putArguments(c, verdict);
     } else if (change instanceof CatalogChange.ChangeQueue c) {
       return changeQueue(c, verdict);
+    } else if (change instanceof CatalogChange.HoldQueue c) {
+      return redefine(queue(c.id(), false), old -> RestoreHold.into(old, c.upTo()));
     } else if (change instanceof DeleteQueue c) {
       return deleteQueue(queue(c.id(), false), Vhost::removeQueue);
     } else if (change instanceof DeleteReplacedQueue c) {
@@ -304,18 +308,33 @@ final class CatalogState {
 
   private CommandResult putArguments(PutQueueArguments command, Verdict verdict) {
     QueueDestination queue = queue(command.id(), false);
+    Refused refused = verdict.refusal();
+    if (queue != null && refused != null) {
+      return refused;
+    }
+    return redefine(
+        queue,
+        before -> {
+          QueueDefinition after = QueueChanges.withOwnArguments(before, command.arguments());
+          return membership().level() >= Release.LEVEL_5
+              ? RestoreHold.into(after, RestoreHold.of(before.arguments()))
+              : after;
+        });
+  }
+
+  /** Changes what the broker keeps in the arguments of a queue, unless it is deleted. */
+  private CommandResult redefine(
+      @Nullable QueueDestination queue, UnaryOperator<QueueDefinition> change) {
     if (queue == null) {
       return CommandResult.DONE;
     }
-    QueueDefinition before = queue.definition();
-    QueueDefinition after = QueueChanges.withOwnArguments(before, command.arguments());
-    Refused refused = verdict.refusal();
-    if (refused == null && !after.equals(before)) {
+    QueueDefinition after = change.apply(queue.definition());
+    if (!after.equals(queue.definition())) {
       requireVhost(after.vhost()).routes().redefine(queue, after);
       queues.onRedefined(after);
       changes.addRedefinedQueue(after);
     }
-    return refused == null ? CommandResult.DONE : refused;
+    return CommandResult.DONE;
   }
 
   private CommandResult changeQueue(CatalogChange.ChangeQueue command, Verdict verdict) {

@@ -171,6 +171,9 @@ final class ChangeChecks {
     }
     if (change instanceof CatalogChange.ChangeQueue c) {
       requireSupported(c);
+    } else if (change instanceof CatalogChange.HoldQueue
+        && catalog.membership().level() < Release.LEVEL_5) {
+      throw QueueArguments.needsUpgrade("backup release").toException();
     }
     return requireFit(CatalogCodec.encode(change));
   }

@@ -40,7 +40,7 @@ final class VhostRestore {
     saved.policies().forEach(one -> state.apply(new CatalogChange.PutPolicy(one), VALID));
     saved.exchanges().forEach(one -> state.apply(new CatalogChange.DeclareExchange(one), VALID));
     saved.queues().stream()
-        .map(one -> one.withArguments(RestoreHold.without(one.arguments())))
+        .map(one -> RestoreHold.into(one, RestoreHold.NONE))
         .forEach(one -> state.apply(one.toDeclaration(), VALID));
     saved.bindings().forEach(one -> state.apply(one.toBind(), VALID));
     saved.users().forEach(former -> grant(former, vhost.name(), state));

@@ -130,7 +130,7 @@ public record QueueChange(
     QueueDefinition changed = change.normalize().applyTo(queue);
     return Optional.ofNullable(queue.previousArguments())
         .filter(before -> !before.equals(changed.previousArguments()))
-        .filter(before -> !ArgumentForms.differing(before, changed.arguments()).isEmpty())
+        .filter(before -> !ArgumentForms.differing(before, changed.userArguments()).isEmpty())
         .map(Structs::of);
   }
 

@@ -111,7 +111,7 @@ record DefinitionOperations(Services services, UserDefinition user) {
     SavedDefinitions saved = entry.contents().get();
     Map<String, Object> arguments =
         switch (entry.kind()) {
-          case QUEUE -> saved.queues().get(0).arguments();
+          case QUEUE -> saved.queues().get(0).userArguments();
           case EXCHANGE -> saved.exchanges().get(0).arguments();
           case VHOST -> Map.of();
         };

@@ -24,9 +24,6 @@ public record RestoreHolds(Services services, UserDefinition user) {
 
   private static final int MAX_LISTED = 1_000;
 
-  /** So many changes are requested together, so that they share entries of the log. */
-  private static final int AT_ONCE = 100;
-
   /**
    * Comes before a queue gets a part. A leader removes messages only with a current catalog, so it
    * knows the hold in time. Below level 5 a leader of release 0.4.0 could ignore it.
@@ -63,7 +60,6 @@ public record RestoreHolds(Services services, UserDefinition user) {
         .thenApply(done -> true);
   }
 
-  /** It starts from the latest arguments, because the change replaces all of them. */
   private CompletableFuture<?> change(long queueId, LongUnaryOperator rule) {
     QueueDefinition queue = services.catalog().queue(queueId);
     if (queue == null) {
@@ -71,7 +67,9 @@ public record RestoreHolds(Services services, UserDefinition user) {
     }
     long present = RestoreHold.of(queue.arguments());
     long next = rule.applyAsLong(present);
-    return next == present ? completedFuture(null) : make(RestoreHold.set(queue, next));
+    return next == present
+        ? completedFuture(null)
+        : make(new CatalogChange.HoldQueue(queueId, next));
   }
 
   private CompletableFuture<?> make(CatalogChange change) {
@@ -98,18 +96,13 @@ public record RestoreHolds(Services services, UserDefinition user) {
     }
     CompletableFuture<?> done =
         hasTrash ? make(RestoreHold.setOfTrash(RestoreHold.NONE)) : completedFuture(null);
-    for (int from = 0; from < held.size(); from += AT_ONCE) {
-      List<QueueDefinition> some = held.subList(from, Math.min(held.size(), from + AT_ONCE));
-      done = done.thenComposeAsync(before -> releaseAll(some), services.executor());
-    }
-    return done.thenApply(all -> response.build());
-  }
-
-  private CompletableFuture<Void> releaseAll(List<QueueDefinition> queues) {
-    return CompletableFuture.allOf(
-        queues.stream()
-            .map(one -> change(one.ref().id(), hold -> RestoreHold.NONE))
-            .toArray(CompletableFuture<?>[]::new));
+    return done.thenCompose(
+            trash ->
+                Batches.run(
+                    held,
+                    one -> change(one.ref().id(), hold -> RestoreHold.NONE),
+                    services.executor()))
+        .thenApply(all -> response.build());
   }
 
   /** A mistyped name must not look like a queue that is released. */

@@ -130,7 +130,7 @@ public record TrashOperations(Services services, UserDefinition user) {
         entry.state().name().toLowerCase(Locale.ROOT),
         entry.target(),
         entry.note(),
-        queue.arguments(),
+        queue.userArguments(),
         entry.queue().bindings().stream().map(SavedBindingView::of).toList(),
         List.of());
   }

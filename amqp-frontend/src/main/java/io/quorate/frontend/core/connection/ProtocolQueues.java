@@ -10,7 +10,6 @@ import io.quorate.raftqueue.api.catalog.ExtraRoom;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueRole;
-import io.quorate.raftqueue.api.catalog.RestoreHold;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.message.Commit;
 import io.quorate.raftqueue.api.message.Completion;
@@ -21,7 +20,6 @@ import io.quorate.raftqueue.api.message.DeliveryListener;
 import io.quorate.raftqueue.api.message.PublishOptions;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -66,14 +64,10 @@ public final class ProtocolQueues {
   /** Completes when the leader of the queue follows the new arguments. */
   public CompletableFuture<Boolean> setArguments(
       QueueDefinition queue, Map<String, Object> arguments) {
-    // An operator may have released the queue since the caller has read it.
-    QueueDefinition latest =
-        Objects.requireNonNullElse(broker.catalog().queue(queue.ref().id()), queue);
-    Map<String, Object> held = RestoreHold.into(arguments, RestoreHold.of(latest.arguments()));
     return broker
         .changeCatalog(
             new CatalogChange.PutQueueArguments(
-                queue.ref().id(), ExtraRoom.of(queue.arguments()).into(held)))
+                queue.ref().id(), ExtraRoom.of(queue.arguments()).into(arguments)))
         .thenCompose(done -> broker.redeclare(queue.ref()))
         .thenApply(stats -> true);
   }

@@ -78,14 +78,14 @@ final class DefinitionEvents {
             .with("durable", queue.durable())
             .with("auto_delete", queue.autoDelete())
             .with("exclusive", queue.exclusive())
-            .withTable("arguments", queue.arguments())
+            .withTable("arguments", queue.userArguments())
         : event;
   }
 
   /** RabbitMQ has no such event. */
   private static BrokerEvent changed(QueueDefinition queue) {
     return named("queue.changed", queue.vhost(), queue.name())
-        .withTable("arguments", queue.arguments());
+        .withTable("arguments", queue.userArguments());
   }
 
   private BrokerEvent exchange(ExchangeDefinition exchange, boolean exists) {

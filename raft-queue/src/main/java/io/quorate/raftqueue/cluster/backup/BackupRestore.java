@@ -165,7 +165,6 @@ public final class BackupRestore {
       Set<Integer> groups = new HashSet<>();
       manifest.getGroupsList().forEach(saved -> groups.add(saved.getGroup()));
       Set<Integer> expected = new HashSet<>();
-      CatalogReplica.amendSnapshot(state, saved -> withoutRefused(held.changesOf(saved), saved));
       index =
           CatalogReplica.amendSnapshot(
               state,
@@ -173,6 +172,7 @@ public final class BackupRestore {
                 saved.membership().present().forEach(node -> expected.add(node.id()));
                 List<CatalogChange> changes = new ArrayList<>(forgetPacketIds(saved));
                 changes.add(takeOver(saved.membership(), groups));
+                changes.addAll(held.changesOf(saved));
                 changes.add(LastBackup.set(Instant.parse(manifest.getTime()).toEpochMilli()));
                 return changes;
               });

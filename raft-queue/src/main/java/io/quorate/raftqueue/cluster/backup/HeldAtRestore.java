@@ -82,7 +82,7 @@ final class HeldAtRestore {
           && RestoreHold.isNeeded(
               queue, saved.settings(queue), withMessages.contains(id), withOwnTtl.contains(id))) {
         long upTo = queue.isStream() ? RestoreHold.ALL : lastPositions.getOrDefault(id, 0L);
-        changes.add(RestoreHold.set(queue, upTo));
+        changes.add(new CatalogChange.HoldQueue(id, upTo));
       }
     }
     List<DeletedDefinition> deleted =

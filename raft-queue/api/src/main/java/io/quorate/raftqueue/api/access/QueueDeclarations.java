@@ -1,14 +1,13 @@
 package io.quorate.raftqueue.api.access;
 
 import io.quorate.raftqueue.api.Broker;
+import io.quorate.raftqueue.api.catalog.BrokerArguments;
 import io.quorate.raftqueue.api.catalog.CatalogChange;
 import io.quorate.raftqueue.api.catalog.CatalogChange.DeclareQueue;
 import io.quorate.raftqueue.api.catalog.CatalogResult;
-import io.quorate.raftqueue.api.catalog.ExtraRoom;
 import io.quorate.raftqueue.api.catalog.QueueArgument;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
-import io.quorate.raftqueue.api.catalog.RestoreHold;
 import io.quorate.raftqueue.api.catalog.TransitQueue;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.stats.QueueStats;
@@ -86,7 +85,7 @@ public final class QueueDeclarations {
         queue.autoDelete(),
         owner,
         queue.durable() && owner == null ? shard(vhost, queue, isBalanced) : broker.localShard(),
-        RestoreHold.without(ExtraRoom.NONE.into(withoutUndefinedType(queue.arguments()))),
+        BrokerArguments.without(withoutUndefinedType(queue.arguments())),
         queue.previousArguments());
   }
 

@@ -112,10 +112,18 @@ public sealed interface CatalogChange {
 
   /**
    * Replaces the arguments in which the broker keeps its own state; a missing queue is no error. It
-   * undoes no {@link ChangeQueue}. The queue's leader follows them when the queue is declared again
-   * ({@code Broker.redeclare}).
+   * undoes no {@link ChangeQueue} and no {@link HoldQueue}. The queue's leader follows them when
+   * the queue is declared again ({@code Broker.redeclare}).
    */
   record PutQueueArguments(long id, Map<String, Object> arguments) implements CatalogChange {}
+
+  /**
+   * Gives a queue a {@link RestoreHold} in place of the one that it has, and leaves its other
+   * arguments as they are by then. A missing queue is no error.
+   *
+   * @param upTo as {@link RestoreHold#of}
+   */
+  record HoldQueue(long id, long upTo) implements CatalogChange {}
 
   /** A deletion whose definitions and messages go to the trash. */
   sealed interface Deletion extends CatalogChange {

@@ -14,8 +14,8 @@ public record ExtraRoom(long messages, long bytes) {
 
   public static final ExtraRoom NONE = new ExtraRoom(0, 0);
 
-  private static final String MESSAGES = "x-migration-extra-length";
-  private static final String BYTES = "x-migration-extra-bytes";
+  static final String MESSAGES = "x-migration-extra-length";
+  static final String BYTES = "x-migration-extra-bytes";
 
   public static ExtraRoom of(Map<String, Object> arguments) {
     return new ExtraRoom(number(arguments.get(MESSAGES)), number(arguments.get(BYTES)));

@@ -28,7 +28,13 @@ public record QueueDefinition(
    * @param previous those before the last change, which a declaration may have too; null if they
    *     are forgotten
    */
-  public record Former(Map<String, Object> declared, @Nullable Map<String, Object> previous) {}
+  public record Former(Map<String, Object> declared, @Nullable Map<String, Object> previous) {
+
+    /** The previous arguments outlast a hold, and are only there for declarations. */
+    public Former {
+      previous = previous == null ? null : BrokerArguments.without(previous);
+    }
+  }
 
   /** A queue that was never changed. */
   public QueueDefinition(
@@ -51,6 +57,11 @@ public record QueueDefinition(
   public QueueDefinition withFormer(@Nullable Former other) {
     return new QueueDefinition(
         ref, vhost, name, durable, exclusive, autoDelete, owner, arguments, other);
+  }
+
+  /** Its present arguments without the {@link BrokerArguments}. */
+  public Map<String, Object> userArguments() {
+    return BrokerArguments.without(arguments);
   }
 
   /** The arguments that it began with. */

@@ -206,8 +206,8 @@ public record QueueSettings(
 
   /**
    * The part of these settings that is in force at a feature level. Release 0.4.0 stores the
-   * arguments for tenants and {@code max-unacked} without a meaning, so below level 5 they would
-   * hold only under some leaders.
+   * arguments for tenants, {@code max-unacked} and a hold without a meaning, so below level 5 they
+   * would hold only under some leaders.
    */
   public QueueSettings atLevel(int level) {
     if (level >= Release.LEVEL_5) {
@@ -241,7 +241,7 @@ public record QueueSettings(
         cacheTtl,
         UNLIMITED,
         null,
-        heldUpTo,
+        RestoreHold.NONE,
         true);
   }
 

@@ -9,9 +9,9 @@ import java.util.Map;
  * Keeps times to live and retention from what a backup has returned, until an operator releases it.
  * The limits keep their values, and only remove nothing. From level 5 on.
  *
- * <p>The hold of a queue is an argument that no declaration can set, as {@link ExtraRoom} is. So
- * every later leader knows it, and it ends with its queue. The trash has no arguments, and its hold
- * is a parameter of the cluster.
+ * <p>The hold of a queue is one of its {@link BrokerArguments}, and only a {@link
+ * CatalogChange.HoldQueue} changes it. So every later leader knows it, and it ends with its queue.
+ * The trash has no arguments, and its hold is a parameter of the cluster.
  */
 public final class RestoreHold {
 
@@ -27,7 +27,8 @@ public final class RestoreHold {
   /** The command that ends holds. */
   public static final String RELEASE = "quorate backup release";
 
-  private static final String ARGUMENT = "x-restore-hold";
+  static final String ARGUMENT = "x-restore-hold";
+
   private static final String COMPONENT = "backup";
   private static final String TRASH = "held-trash";
   private static final String UP_TO_MS = "up-to-ms";
@@ -58,13 +59,13 @@ public final class RestoreHold {
     return changed;
   }
 
-  public static Map<String, Object> without(Map<String, Object> arguments) {
-    return into(arguments, NONE);
+  /** Returns the queue with this hold in place of the one that it has. */
+  public static QueueDefinition into(QueueDefinition queue, long upTo) {
+    return queue.withArguments(into(queue.arguments(), upTo));
   }
 
-  /** The change that gives a queue this hold. */
-  public static CatalogChange set(QueueDefinition queue, long upTo) {
-    return new CatalogChange.PutQueueArguments(queue.ref().id(), into(queue.arguments(), upTo));
+  public static Map<String, Object> without(Map<String, Object> arguments) {
+    return into(arguments, NONE);
   }
 
   /**

@@ -71,7 +71,7 @@ final class SettingExplanation {
   List<Entry> ofArguments() {
     List<Entry> found = new ArrayList<>();
     int unknown = 0;
-    for (Map.Entry<String, Object> argument : new TreeMap<>(queue.arguments()).entrySet()) {
+    for (Map.Entry<String, Object> argument : new TreeMap<>(queue.userArguments()).entrySet()) {
       String name = argument.getKey();
       Object value = argument.getValue();
       QueueArgument row = QueueArgument.find(name);
@@ -162,7 +162,8 @@ final class SettingExplanation {
     String partly = row == null ? null : rules.whyOnlyInPart(row, value);
     Long used = row == null ? null : numberInUse(row);
     if (used == null || (value instanceof Number given && given.doubleValue() == used)) {
-      return entry(key, source, value, APPLIES, partly, partly != null);
+      String reason = partly == null && row != null ? rules.whyHeld(row) : partly;
+      return entry(key, source, value, APPLIES, reason, partly != null);
     } else if (used != QueueSettings.UNLIMITED) {
       String reason =
           (row == QueueArgument.MAX_LENGTH || row == QueueArgument.MAX_LENGTH_BYTES)

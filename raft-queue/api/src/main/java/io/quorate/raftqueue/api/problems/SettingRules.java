@@ -9,6 +9,7 @@ import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.QueueType;
+import io.quorate.raftqueue.api.catalog.RestoreHold;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.api.catalog.RetryPauses;
 import io.quorate.raftqueue.api.catalog.SettingSources;
@@ -193,6 +194,19 @@ final class SettingRules {
               "the virtual host counts all requeues (retry-counts), so it acts as 'all'");
       default -> null;
     };
+  }
+
+  /** Null unless a {@link RestoreHold} suspends the setting. */
+  @Nullable String whyHeld(QueueArgument row) {
+    boolean isSuspended =
+        switch (row) {
+          case MESSAGE_TTL, EXPIRES, MAX_AGE -> true;
+          case MAX_LENGTH_BYTES -> queue.isStream();
+          default -> false;
+        };
+    return unless(
+        !isSuspended || !settings.isHeld(),
+        "it removes nothing of a restore until you run '" + RestoreHold.RELEASE + "'");
   }
 
   private @Nullable String whyNoPauses() {
