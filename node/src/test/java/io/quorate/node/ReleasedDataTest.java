@@ -76,6 +76,7 @@ class ReleasedDataTest {
     try (TestNodes node =
             startWithQuarantine(work, data, PREFIXES.get(1), "cluster.restore", first);
         Connection connection = node.connect(1)) {
+      quorate(node, "backup", "release");
       quorate(node, "definitions", "import", DEFINITIONS);
       storeAll(node, connection, PREFIXES.get(1));
       quorate(node, "cluster", "backup", work.resolve("backup").toString());
@@ -152,6 +153,10 @@ class ReleasedDataTest {
     Map<String, String> settings =
         Map.of(setting, directory.resolve(part).toString(), TRASH_RETENTION, TEN_YEARS);
     try (TestNodes node = TestNodes.start(directory, 1, settings)) {
+      if (part.equals("backup")) {
+        // The checks wait for a restored message to expire.
+        assertThat(quorate(node, "backup", "release").toString()).contains("snapshot.properties");
+      }
       JsonObject now = read(node);
       removeInternalDefinitions(then);
       then.asMap()
