@@ -1,11 +1,10 @@
 package io.quorate.frontend.core.admin;
 
 import com.google.protobuf.ByteString;
-import java.io.IOException;
-import java.io.InputStreamReader;
-import java.io.Reader;
-import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
+import java.nio.charset.CharsetDecoder;
+import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -36,14 +35,18 @@ final class TextSearch {
 
   /** Reads the bytes as UTF-8, so it also finds a text within binary data. */
   boolean isIn(ByteString body) {
+    CharsetDecoder decoder =
+        StandardCharsets.UTF_8.newDecoder().onMalformedInput(CodingErrorAction.REPLACE);
     CharBuffer part = CharBuffer.allocate(BUFFER);
     int matched = 0;
-    try (Reader text = new InputStreamReader(body.newInput(), StandardCharsets.UTF_8)) {
-      while (matched < wanted.length && text.read(part.clear()) >= 0) {
-        matched = match(matched, part.flip());
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e); // memory is always readable
+    int from = 0;
+    while (from < body.size() && matched < wanted.length) {
+      // One buffer for all of a body that is in pieces would be a copy of it.
+      int to = Math.min(body.size(), from + BUFFER);
+      ByteBuffer bytes = body.substring(from, to).asReadOnlyByteBuffer();
+      decoder.decode(bytes, part.clear(), to == body.size());
+      from = to - bytes.remaining();
+      matched = match(matched, part.flip());
     }
     return matched == wanted.length;
   }
