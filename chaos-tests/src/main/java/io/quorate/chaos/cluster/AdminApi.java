@@ -27,6 +27,7 @@ import io.quorate.admin.v1.PurgeQueueResponse;
 import io.quorate.admin.v1.Queue;
 import io.quorate.admin.v1.QueueServiceGrpc;
 import io.quorate.admin.v1.QueueStats;
+import io.quorate.admin.v1.ReleaseRestoreRequest;
 import io.quorate.admin.v1.Replica;
 import io.quorate.admin.v1.RestoreTrashEntryRequest;
 import io.quorate.admin.v1.SetNodeStateRequest;
@@ -326,6 +327,11 @@ public record AdminApi(String address) {
   public void dropTrash(String id) throws AdminException {
     DropTrashEntriesRequest request = DropTrashEntriesRequest.newBuilder().addIds(id).build();
     call(channel -> trash(channel).dropTrashEntries(request));
+  }
+
+  /** Lets all that a backup has returned expire again. */
+  public void releaseRestore() throws AdminException {
+    call(channel -> trash(channel).releaseRestore(ReleaseRestoreRequest.getDefaultInstance()));
   }
 
   private static TrashServiceGrpc.TrashServiceBlockingStub trash(ManagedChannel channel) {

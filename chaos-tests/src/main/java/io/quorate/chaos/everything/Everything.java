@@ -178,7 +178,8 @@ public final class Everything implements AutoCloseable {
                       .withNodes(1)
                       .with(NodeSettings.CLUSTER_RESTORE, folder.resolve(name).toString()));
           restores.add(
-              CompletableFuture.runAsync(() -> drain(restored, name, saved), threads)
+              CompletableFuture.runAsync(() -> release(restored), threads)
+                  .thenRunAsync(() -> drain(restored, name, saved), threads)
                   .whenComplete(
                       (nothing, failure) -> {
                         try (restored) {
@@ -187,6 +188,17 @@ public final class Everything implements AutoCloseable {
                       }));
         });
     restores.forEach(CompletableFuture::join);
+  }
+
+  /** Some queues pass their messages on when they expire, which none does before the release. */
+  private static void release(Cluster restored) {
+    Await.until(
+        "the restore is released",
+        Performer.ANSWER_LIMIT,
+        () -> {
+          restored.admin(restored.nodes().iterator().next()).releaseRestore();
+          return true;
+        });
   }
 
   private void drain(Cluster of, String backup, Collection<Scenario> scenarios) {
