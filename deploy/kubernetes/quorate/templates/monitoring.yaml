@@ -34,3 +34,23 @@ metadata:
   {{- include "quorate.metadata" (list . .Values.prometheusRule) }}
 spec: {{- .Files.Get "alerts.yaml" | nindent 2 }}
 {{- end }}
+{{- /* Only this release is known to want backups, and only its ServiceMonitor tells its job. */}}
+{{- if and (.Values.prometheusRule).enabled (.Values.serviceMonitor).enabled (.Values.backup).enabled }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ $name }}-backup
+  {{- include "quorate.metadata" (list . .Values.prometheusRule) }}
+spec:
+  groups:
+    - name: quorate-backup
+      rules:
+        - alert: QuorateNoBackup
+          expr: max by (job) (quorate_backup_age_seconds{job="{{ .Release.Namespace }}/{{ $name }}"}) == -1
+          for: 36h
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ .Release.Namespace }}/{{ $name }}: there is still no backup after 36 hours."
+            description: The nightly "quorate cluster backup" has never worked. Read the log of the CronJob {{ $name }}-backup.
+{{- end }}

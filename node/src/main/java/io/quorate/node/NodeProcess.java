@@ -50,14 +50,17 @@ final class NodeProcess {
     MemoryRelease.start();
     try {
       result = NodeAssembly.run(configuration, stop);
+      LOG.info("stopped: {}", result.description());
     } catch (StartException e) {
       LOG.error("{}", configuration.withLines(String.valueOf(e.getMessage())));
       result = e.exitCode();
+      // The description of a code names only its usual causes, and the error has the true one.
+      LOG.info("stopped: exit code {}, because of the error above", result.number());
     } catch (RuntimeException e) {
       LOG.error("unexpected error", e);
       result = ExitCode.FAILED;
+      LOG.info("stopped: {}", result.description());
     }
-    LOG.info("stopped: {}", result.description());
     ended.countDown();
     return result;
   }

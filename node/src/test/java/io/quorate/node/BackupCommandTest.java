@@ -163,7 +163,9 @@ class BackupCommandTest extends ThreeNodeFixture {
       loss.get();
     }
 
-    assertThat(out.toString()).contains("attempt 1 of 5 has failed", "Saved the cluster");
+    assertThat(out.toString())
+        .contains("attempt 1 of 5 has failed: the call to 127.0.0.1:", "Saved the cluster")
+        .containsPattern("MiB, counting \\d failed attempt");
     assertThat(code).isZero();
     assertThat(quorate.succeed("backup verify " + place)).containsOnlyOnce("is intact");
     assertThat(quorate.succeed("backup list " + place)).contains("long classic 384");

@@ -87,6 +87,23 @@ class NodeProcessTest {
   }
 
   @Test
+  void aBackupThatCannotBeReadIsNotBlamedOnTheDataDirectory(@TempDir Path empty) throws Exception {
+    Process node =
+        start(
+            "--data-dir",
+            directory.toString(),
+            "--raft-port",
+            freePort(),
+            "--cluster-restore",
+            empty.toString());
+
+    assertThat(rest(node.inputReader()))
+        .contains("cannot restore the backup " + empty + ": no backup is there")
+        .endsWith("stopped: exit code 4, because of the error above");
+    assertThat(exitCode(node)).isEqualTo(ExitCode.DATA_DIRECTORY.number());
+  }
+
+  @Test
   void aStopThatTakesTooLongShowsWhatItWaitsFor() throws Exception {
     String amqpPort = freePort();
     Process node =

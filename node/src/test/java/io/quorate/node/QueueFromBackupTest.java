@@ -152,7 +152,7 @@ class QueueFromBackupTest extends ThreeNodeFixture {
 
   @Test
   void damageIsNamed() throws Exception {
-    assertThat(quorate.fail("backup list " + backup)).contains("it is incomplete");
+    assertThat(quorate.fail("backup list " + backup)).contains("no backup is there");
     declare("paged", null, numbers(1_000));
     quorate.succeed("cluster backup " + backup);
     List<String> pages;
@@ -173,6 +173,12 @@ class QueueFromBackupTest extends ThreeNodeFixture {
     }
 
     assertThat(quorate.fail("backup restore " + backup + " paged --to broken"))
-        .contains("is damaged");
+        .contains(
+            "is damaged",
+            "may have been restored already",
+            "A repetition",
+            "quorate backup verify",
+            "--at",
+            "with --to");
   }
 }

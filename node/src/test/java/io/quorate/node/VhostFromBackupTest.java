@@ -162,7 +162,7 @@ class VhostFromBackupTest extends NodeFixture {
     quorate.succeed("vhost delete shop --forever");
     Map<Path, byte[]> files = emptyFilesWith("only-event");
 
-    quorate.fail(restore);
+    assertThat(quorate.fail(restore)).contains("quorate backup verify", "an unfinished restore");
     assertThat(api.status("GET", "queues/shop/convert")).isEqualTo(200);
     assertThat(api.status("GET", "permissions/shop/alice")).isEqualTo(404);
     assertThat(quorate.fail("backup restore " + other + " --vhost shop"))

@@ -7,7 +7,7 @@ public enum ExitCode {
   CONFIGURATION(2, "unknown or invalid setting or flag, or the cluster refuses this node"),
   /** The exit code of the JVM with {@code -XX:+ExitOnOutOfMemoryError}. */
   OUT_OF_MEMORY(3, "out of heap memory; increase QUORATE_HEAP"),
-  DATA_DIRECTORY(4, "the data directory is in use, not writable, or belongs to another node"),
+  DATA_DIRECTORY(4, "the data directory cannot be used, or a backup cannot be restored into it"),
   PORT(5, "a port is in use, or its address is not an address of this machine"),
   DISK(6, "the disk failed, is full, or has damaged data"),
   STOP_TIMEOUT(7, "the node did not stop within stop.timeout"),

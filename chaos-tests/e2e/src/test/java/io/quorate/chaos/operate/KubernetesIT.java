@@ -249,6 +249,16 @@ class KubernetesIT {
   }
 
   @Test
+  void onlyAClusterThatWantsBackupsIsAlertedOfHavingNone() {
+    String watched = REQUIRED + ",serviceMonitor.enabled=true,prometheusRule.enabled=true";
+    Map<String, JsonObject> manifests = render(watched + "," + BACKUP + ",backup.place=s3://b/p");
+    assertThat(plain(manifests.get("PrometheusRule/quorate-backup")))
+        .contains("alert:QuorateNoBackup", "for:36h")
+        .containsPattern("quorate_backup_age_seconds.job=[^/]+/quorate.*== ?-1");
+    assertThat(render(watched)).doesNotContainKey("PrometheusRule/quorate-backup");
+  }
+
+  @Test
   void prometheusLogsInWithASecret() {
     Map<String, JsonObject> manifests =
         render(REQUIRED + ",serviceMonitor.enabled=true,serviceMonitor.loginSecret=scraper");

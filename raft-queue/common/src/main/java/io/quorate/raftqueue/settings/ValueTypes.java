@@ -22,6 +22,14 @@ public final class ValueTypes {
 
   private static final Pattern AMOUNT = Pattern.compile("([0-9]{1,18})\\s*([A-Za-z]*)");
 
+  /** The seconds of a moment, with up to three of their decimals as the group. */
+  private static final Pattern SECONDS = Pattern.compile("[Tt]\\d\\d:\\d\\d:\\d\\d\\.?(\\d{0,3})");
+
+  /** The last unit of a moment with seconds, by the number of their decimals. */
+  private static final List<Long> SECOND_UNITS_MS = List.of(1_000L, 100L, 10L, 1L);
+
+  private static final long MINUTE_MS = 60_000;
+
   private static final Pattern URL = Pattern.compile("[A-Za-z][A-Za-z0-9+.-]+://");
 
   private static final Pattern BUCKET =
@@ -178,15 +186,26 @@ public final class ValueTypes {
         });
   }
 
-  public static ValueType<Optional<Instant>> optionalMoment() {
+  /**
+   * The last millisecond that a moment names: 09:30Z lasts a minute, and 09:30:00Z a second.
+   *
+   * @throws DateTimeParseException if the text is no moment with an offset
+   */
+  public static Instant endOfMoment(String text) {
+    Instant start = OffsetDateTime.parse(text).toInstant();
+    Matcher seconds = SECONDS.matcher(text);
+    long unitMs = seconds.find() ? SECOND_UNITS_MS.get(seconds.group(1).length()) : MINUTE_MS;
+    return start.plusMillis(unitMs - 1);
+  }
+
+  /** Reads the {@link #endOfMoment end of a moment}. */
+  public static ValueType<Optional<Instant>> optionalMomentEnd() {
     String what = "a moment such as 2027-01-05T09:30:00Z";
     return new Described<>(
         what + ", or nothing",
         text -> {
           try {
-            return text.isEmpty()
-                ? Optional.empty()
-                : Optional.of(OffsetDateTime.parse(text).toInstant());
+            return text.isEmpty() ? Optional.empty() : Optional.of(endOfMoment(text));
           } catch (DateTimeParseException e) {
             throw new IllegalArgumentException("not " + what, e);
           }

@@ -107,7 +107,7 @@ public final class ClusterSettings {
   public static final Setting<Optional<Instant>> RESTORE_AT =
       GROUP.declare(
           "cluster.restore-at",
-          ValueTypes.optionalMoment(),
+          ValueTypes.optionalMomentEnd(),
           "",
           "Makes `cluster.restore` choose the latest backup that is not after this moment.");
 

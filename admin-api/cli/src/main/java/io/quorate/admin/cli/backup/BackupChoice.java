@@ -37,7 +37,7 @@ public final class BackupChoice {
   @Option(
       names = "--at",
       paramLabel = "TIME",
-      converter = Durations.Moments.class,
+      converter = Durations.MomentEnds.class,
       description =
           "Use the latest backup that is not after this moment, such as 2027-01-05T09:30Z, or"
               + " that has at least this age, such as 2d.")

@@ -29,6 +29,15 @@ import picocli.CommandLine.Parameters;
     description = "The backups that 'quorate cluster backup' has made, and what they have.")
 public final class BackupCommand extends CommandGroup {
 
+  private static final String AFTER_DAMAGE =
+      "some messages may have been restored already. A repetition with this backup adds none of"
+          + " them twice, but cannot get past damage. 'quorate backup verify' shows which backups"
+          + " are intact, and --at chooses one. ";
+  private static final String OTHER_FOR_QUEUE =
+      "Another backup can add those messages again, so restore it into a new queue with --to";
+  private static final String OTHER_FOR_VHOST =
+      "A vhost with an unfinished restore takes another backup only after you have deleted it";
+
   @Command(
       name = "list",
       description =
@@ -142,11 +151,17 @@ public final class BackupCommand extends CommandGroup {
         root.printNote("restoring from the backup of " + backup.time());
       }
       BackupRestores restores = new BackupRestores(root, client);
-      if (name != null) {
-        restores.restoreQueue(find(backup.queues(), host, name), to);
-      } else {
-        restores.restoreVhost(
-            backup.findVhost(host).orElseThrow(() -> missing("vhost '" + host + "'")));
+      try {
+        if (name != null) {
+          restores.restoreQueue(find(backup.queues(), host, name), to);
+        } else {
+          restores.restoreVhost(
+              backup.findVhost(host).orElseThrow(() -> missing("vhost '" + host + "'")));
+        }
+      } catch (IOException e) {
+        throw choice
+            .unreadable(e)
+            .withHint(AFTER_DAMAGE + (name != null ? OTHER_FOR_QUEUE : OTHER_FOR_VHOST));
       }
     } catch (IOException e) {
       throw choice.unreadable(e);

@@ -43,6 +43,7 @@ final class BackupDownload {
   private final Consumer<String> notes;
   private boolean hasBegun;
   private long bytes;
+  private int failedAttempts;
 
   BackupDownload(AdminClient client, BackupFormat.Run run, Consumer<String> notes) {
     this.client = client;
@@ -53,6 +54,10 @@ final class BackupDownload {
   /** What the nodes have sent of the files, in all attempts. */
   long bytes() {
     return bytes;
+  }
+
+  int failedAttempts() {
+    return failedAttempts;
   }
 
   /**
@@ -68,6 +73,7 @@ final class BackupDownload {
           if (attempt == ATTEMPTS) {
             throw AdminException.failed("the backup failed: " + e.getMessage());
           }
+          failedAttempts = attempt;
           notes.accept(
               "attempt %d of %d has failed: %s".formatted(attempt, ATTEMPTS, e.getMessage()));
           client.preferNextNode(); // this one may answer, and yet be cut off from the others
@@ -134,13 +140,17 @@ final class BackupDownload {
         run.write(part);
         bytes += part.getData().size();
       }
-      throw new Interruption("it ended early: expected a manifest");
+      throw brokenCall("it ended early: expected a manifest");
     } catch (StatusException e) {
-      throw new Interruption(reason(e.getStatus()));
+      throw brokenCall(reason(e.getStatus()));
     } catch (TimeoutException e) {
       call.cancel("no reply", e);
-      throw new Interruption("the node sent nothing for %d s".formatted(STALL_SECONDS));
+      throw brokenCall("the node sent nothing for %d s".formatted(STALL_SECONDS));
     }
+  }
+
+  private Interruption brokenCall(String reason) {
+    return new Interruption("the call to %s broke off: %s".formatted(client.lastAddress(), reason));
   }
 
   private static String reason(Status status) {

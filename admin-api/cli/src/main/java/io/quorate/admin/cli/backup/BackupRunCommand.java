@@ -52,7 +52,7 @@ public final class BackupRunCommand {
             "the backup of %s is saved, but old files cannot be deleted: %s"
                 .formatted(saved.time(), format.explain(e)));
       }
-      print(root, saved, download.bytes(), deleted, Duration.ofNanos(System.nanoTime() - start));
+      print(root, saved, download, deleted, Duration.ofNanos(System.nanoTime() - start));
     } catch (IOException e) {
       throw AdminException.failed(
           "cannot write the backup to %s: %s".formatted(place, format.explain(e)));
@@ -60,27 +60,34 @@ public final class BackupRunCommand {
   }
 
   private void print(
-      RootCommand root, BackupFormat.Saved saved, long copiedBytes, int deleted, Duration took) {
+      RootCommand root,
+      BackupFormat.Saved saved,
+      BackupDownload download,
+      int deleted,
+      Duration took) {
     JsonObject summary = new JsonObject();
     summary.addProperty(
         "directory", place.contains("://") ? place : Path.of(place).toAbsolutePath().toString());
     summary.addProperty("time", saved.time().toString());
     summary.addProperty("files", saved.files());
     summary.addProperty("bytes", saved.bytes());
-    summary.addProperty("copied_bytes", copiedBytes);
+    summary.addProperty("copied_bytes", download.bytes());
     summary.addProperty("deleted_backups", deleted);
     summary.addProperty("milliseconds", took.toMillis());
     root.print(
         out -> {
           out.printf(
               Locale.ROOT,
-              "Saved the cluster in %s: %d files, %.1f MiB, %.1f s%nThe backup of %s has copied %.1f MiB.%n",
+              "Saved the cluster in %s: %d files, %.1f MiB, %.1f s%nThe backup of %s has copied %.1f MiB%s.%n",
               PlainText.printable(place),
               saved.files(),
               saved.bytes() / MIB,
               took.toMillis() / 1e3,
               saved.time(),
-              copiedBytes / MIB);
+              download.bytes() / MIB,
+              download.failedAttempts() == 0
+                  ? ""
+                  : ", counting " + count(download.failedAttempts(), "failed attempt"));
           if (deleted > 0) {
             out.printf("Deleted %s.%n", count(deleted, "older backup"));
           }

@@ -161,6 +161,11 @@ public final class AdminClient implements AutoCloseable {
     return reply;
   }
 
+  /** The address of the node that replied last. */
+  public String lastAddress() {
+    return preferred.toString();
+  }
+
   /** Lets the next call begin with the endpoint after the one that replied last. */
   public void preferNextNode() {
     preferred = endpoints.get((endpoints.indexOf(preferred) + 1) % endpoints.size());

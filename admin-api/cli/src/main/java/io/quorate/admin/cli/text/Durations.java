@@ -40,6 +40,15 @@ public final class Durations implements ITypeConverter<Duration> {
     }
   }
 
+  /** As {@link Moments}, for an upper bound: a moment includes its whole minute or second. */
+  public static final class MomentEnds implements ITypeConverter<Long> {
+    @Override
+    public Long convert(String text) {
+      long start = new Moments().convert(text);
+      return text.contains("T") ? ValueTypes.endOfMoment(text).toEpochMilli() : start;
+    }
+  }
+
   @Override
   public Duration convert(String text) {
     return parse(TIME, text);

@@ -127,7 +127,10 @@ public final class Repository implements AutoCloseable {
   public Listed find(@Nullable Instant at) throws IOException {
     List<Listed> backups = list();
     if (backups.isEmpty()) {
-      throw new IOException("it is incomplete, or no backup: expected a manifest there");
+      throw new IOException(
+          hasSavedFiles()
+              ? "it is incomplete: it has files of a backup but no manifest, which a run stores last"
+              : "no backup is there: check the name, or make one with 'quorate cluster backup'");
     }
     if (at == null) {
       return backups.get(backups.size() - 1);
@@ -143,9 +146,24 @@ public final class Repository implements AutoCloseable {
                         .formatted(byTime.get(0).time(), at)));
   }
 
+  /** A single backup of an earlier release has a folder for each group instead of pieces. */
+  private boolean hasSavedFiles() throws IOException {
+    return !store.list(Layout.PIECES).isEmpty()
+        || store.list("").stream().anyMatch(entry -> entry.name().matches("catalog|shard-\\d+"));
+  }
+
   /** Opens what {@link #find} finds. */
   public SavedBackup open(@Nullable Instant at) throws IOException {
-    return read(find(at));
+    Listed backup = find(at);
+    try {
+      return read(backup);
+    } catch (ManifestFile.UnreadableException e) {
+      throw new IOException(
+          e.getMessage()
+              + "; 'quorate backup verify' shows which backups are intact, and --at or"
+              + " cluster.restore-at chooses one",
+          e);
+    }
   }
 
   /** The backup can be used until the repository is closed. */

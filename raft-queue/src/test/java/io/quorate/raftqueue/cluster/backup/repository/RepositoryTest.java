@@ -113,6 +113,27 @@ class RepositoryTest {
   }
 
   @Test
+  void aPlaceWithoutABackupIsToldFromADamagedOne() throws IOException {
+    try (Repository repository = repository();
+        Repository misspelt = Repository.at(directory.resolve("prdo").toString())) {
+      assertThatThrownBy(() -> repository.open(null)).hasMessageStartingWith("no backup is there");
+      assertThatThrownBy(() -> misspelt.open(null)).hasMessageStartingWith("no backup is there");
+
+      backUp(0, null);
+      Path manifest = Files.writeString(files().get(0), "damaged");
+      assertThatThrownBy(() -> repository.open(null))
+          .hasMessageContainingAll("is damaged", "quorate backup verify", "--at");
+      Files.delete(manifest);
+      assertThatThrownBy(() -> repository.open(null)).hasMessageStartingWith("it is incomplete");
+
+      DurableFiles.deleteContents(directory.resolve(Layout.PIECES));
+      assertThatThrownBy(() -> repository.open(null)).hasMessageStartingWith("no backup is there");
+      Files.createDirectory(directory.resolve("shard-0"));
+      assertThatThrownBy(() -> repository.open(null)).hasMessageStartingWith("it is incomplete");
+    }
+  }
+
+  @Test
   void aClockThatIsFarAheadDeletesNoYoungBackup() throws IOException {
     int today = (int) Duration.between(MONDAY, Instant.now()).toDays();
     backUp(today, null);
