@@ -92,10 +92,14 @@ class HeldRestoreTest extends NodeFixture {
                 .contains("queue 'aging' in vhost '/'", "'quorate backup release' ends that"));
     assertThat(quorate("backup release --plan"))
         .contains(SHORT_LIVED)
-        .contains("are held for 3 queues");
+        .contains(
+            "are held for 3 queues", "aging classic 1", "own classic 1", "idle classic up to 1")
+        .contains("this would remove up to 3 waiting messages from 3 queues")
+        .contains("queue own: 1 message older than the time to live");
     assertThat(quorate("definitions export")).doesNotContain(HOLD);
 
-    assertThat(quorate("backup release aging")).contains("now apply to 1 queue");
+    assertThat(quorate("backup release aging"))
+        .contains("now apply to 1 queue", "this will remove 1 waiting message");
     awaitAsserted(() -> assertThat(quorate("queue peek aging")).doesNotContain("saved"));
     assertThat(quorate("queue peek own")).contains("saved");
 
@@ -156,8 +160,15 @@ class HeldRestoreTest extends NodeFixture {
 
     assertThat(quorate("trash list")).contains("orders", "billing");
     assertThat(quorate("queue peek audit")).contains("saved");
-    assertThat(quorate("backup release --plan")).contains("audit", "1 queue and the trash");
-    assertThat(quorate("backup release --vhost /")).doesNotContain("trash");
+    assertThat(quorate("backup release --plan"))
+        .contains(
+            "audit stream 1",
+            "1 queue and the trash",
+            "1 message beyond the retention",
+            "overdue entries of the trash");
+    assertThat(quorate("backup release --vhost /"))
+        .contains("now apply to 1 queue")
+        .doesNotContain("and the trash", "entries of the trash");
     awaitAsserted(() -> assertThat(quorate("queue peek audit")).doesNotContain("saved"));
     assertThat(quorate("backup release")).contains("now apply to the trash");
     awaitAsserted(() -> assertThat(quorate("trash list")).doesNotContain("orders", "billing"));
@@ -197,7 +208,8 @@ class HeldRestoreTest extends NodeFixture {
     quorate("definitions diff " + export + " --prune --check");
     assertThat(showJobs()).contains("until you run 'quorate backup release'").doesNotContain(HOLD);
 
-    assertThat(quorate("queue change jobs --argument x-message-ttl=2")).doesNotContain(HOLD);
+    assertThat(quorate("queue change jobs --argument x-message-ttl=2"))
+        .doesNotContain(HOLD, "will remove");
     assertThat(showJobs()).contains("Previous: x-message-ttl=" + HOUR_MS).doesNotContain(HOLD);
     redeclareJobs(Map.of("x-message-ttl", HOUR_MS));
     redeclareJobs(Map.of("x-message-ttl", 2, HOLD, 0));
@@ -242,7 +254,9 @@ class HeldRestoreTest extends NodeFixture {
     quorate("definitions apply " + fileWithQueue("applied", held));
     quorate("definitions import " + fileWithQueue("imported", held));
 
-    assertThat(quorate("backup release --plan")).contains("jobs", "are held for 1 queue");
+    assertThat(quorate("backup release --plan"))
+        .contains("jobs classic 0", "are held for 1 queue")
+        .doesNotContain("would remove");
   }
 
   @Test

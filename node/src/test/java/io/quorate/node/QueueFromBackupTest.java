@@ -68,7 +68,8 @@ class QueueFromBackupTest extends ThreeNodeFixture {
     assertThat(quorate.succeed(restore))
         .contains("3,001 of 3,001 messages", "1 of 1 binding")
         .doesNotContain("before");
-    assertThat(quorate.succeed(restore)).contains("3,001 of them had returned before");
+    assertThat(quorate.succeed(restore))
+        .contains("restored 0 of 3,001 messages", "3,001 of them had returned before");
 
     assertThat(drain("right").equals(bodies)).isTrue();
     assertThat(quorate.fail("backup restore " + backup + " missing"))

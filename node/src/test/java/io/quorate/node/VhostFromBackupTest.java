@@ -104,7 +104,9 @@ class VhostFromBackupTest extends NodeFixture {
         .contains("7 of 7 messages")
         .contains("held for index until you run: quorate backup release --vhost=shop")
         .doesNotContain("before", "new offsets");
-    assertThat(quorate.succeed(restore)).contains("7 of them had returned before");
+    assertThat(quorate.succeed(restore))
+        .startsWith("vhost shop lacks no exchange and no queue of the backup")
+        .contains("added 0 of 7 messages", "7 of them had returned before");
 
     assertThat(definitions()).isEqualTo(saved);
     assertEachMessageOnce();

@@ -156,6 +156,11 @@ public final class VhostFile {
     return items(list).size();
   }
 
+  /** How many definitions of a list have a name that does not exist yet. */
+  public int countMissing(String list, Predicate<String> exists) {
+    return (int) items(list).stream().filter(item -> !exists.test(text(item, "name"))).count();
+  }
+
   public String toJson() {
     return file.toString();
   }

@@ -5,6 +5,7 @@ import io.grpc.stub.ServerCalls;
 import io.quorate.admin.Protos;
 import io.quorate.admin.grpc.Replies.Call;
 import io.quorate.admin.service.Services;
+import io.quorate.admin.service.impact.PolicyImpact;
 import io.quorate.admin.service.trash.BackupOperations;
 import io.quorate.admin.service.trash.RestoreHolds;
 import io.quorate.admin.service.trash.TrashOperations;
@@ -13,6 +14,8 @@ import io.quorate.admin.v1.BackupProgress;
 import io.quorate.admin.v1.BackupUpload;
 import io.quorate.admin.v1.ListTrashRequest;
 import io.quorate.admin.v1.ListTrashResponse;
+import io.quorate.admin.v1.ReleaseRestoreRequest;
+import io.quorate.admin.v1.ReleaseRestoreResponse;
 import io.quorate.admin.v1.TrashServiceGrpc;
 import io.quorate.message.v1.SavedPart;
 import java.util.concurrent.CompletableFuture;
@@ -46,9 +49,16 @@ record TrashServiceImpl(Services services) implements Methods.Service {
             TrashServiceGrpc.getRestoreVhostMethod(),
             ServerCalls.asyncClientStreamingCall(
                 observer -> new BackupUploads(replies, observer, this::restoreVhost)))
-        .add(
-            TrashServiceGrpc.getReleaseRestoreMethod(),
-            (request, call) -> new RestoreHolds(services, call.user()).release(request));
+        .add(TrashServiceGrpc.getReleaseRestoreMethod(), this::release);
+  }
+
+  private CompletableFuture<ReleaseRestoreResponse> release(
+      ReleaseRestoreRequest request, Call call) {
+    PolicyImpact impact = new PolicyImpact(services, call.user(), call.callMs(), request.getPlan());
+    return new RestoreHolds(services, call.user())
+        .release(request, impact)
+        .thenCompose(
+            held -> impact.after().thenApply(found -> held.toBuilder().setImpact(found).build()));
   }
 
   private TrashOperations trash(Call call) {

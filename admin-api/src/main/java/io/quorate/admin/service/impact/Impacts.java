@@ -77,6 +77,7 @@ public record Impacts(Services services, UserDefinition user, long replyMs, long
     QueueSettings next = prospect.settings();
     return !DropLimits.of(next).lowerThan(DropLimits.of(present)).equals(DropLimits.NONE)
         || next.allowsFewerDeliveriesThan(present)
+        || next.endsHoldOf(present)
         || next.expires() < present.expires();
   }
 

@@ -16,6 +16,7 @@ import io.quorate.raftqueue.api.catalog.ChangeCommand;
 import io.quorate.raftqueue.api.catalog.ChangedPolicies;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
+import io.quorate.raftqueue.api.catalog.RestoreHold;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -31,8 +32,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The impact of one request that changes policies or the arguments of queues, with all that is
- * needed to undo it.
+ * The impact of one request that changes policies, or the arguments or holds of queues, with all
+ * that is needed to undo it.
  */
 public final class PolicyImpact implements Definitions.Watcher {
 
@@ -121,14 +122,21 @@ public final class PolicyImpact implements Definitions.Watcher {
       if (change instanceof CatalogChange.ChangeQueue c) {
         QueueDefinition queue = catalog.queue(c.id());
         if (queue != null) {
-          prospects.put(
-              c.id(), new Impacts.Prospect(queue, policies.settings(queue.withArguments(c.to()))));
+          QueueDefinition changed =
+              RestoreHold.into(queue.withArguments(c.to()), RestoreHold.of(queue.arguments()));
+          prospects.put(c.id(), new Impacts.Prospect(queue, policies.settings(changed)));
           undoCommands.put(
               List.of(queue.vhost(), queue.name()),
               ChangeCommand.of(queue, c.changedNames(), c.from()));
           lockoutBy(c, queue)
               .filter(one -> lockouts.size() < MAX_LOCKOUTS)
               .ifPresent(lockouts::add);
+        }
+      } else if (change instanceof CatalogChange.HoldQueue c) {
+        QueueDefinition queue = catalog.queue(c.id());
+        if (queue != null) {
+          QueueDefinition changed = RestoreHold.into(queue, c.upTo());
+          prospects.put(c.id(), new Impacts.Prospect(queue, policies.settings(changed)));
         }
       } else if (change instanceof CatalogChange.DeleteQueue c) {
         prospects.remove(c.id()); // its messages count with its deletion

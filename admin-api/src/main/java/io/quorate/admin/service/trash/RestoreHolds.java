@@ -2,6 +2,7 @@ package io.quorate.admin.service.trash;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.quorate.admin.definitions.Definitions;
 import io.quorate.admin.service.Services;
 import io.quorate.admin.v1.ReleaseRestoreRequest;
 import io.quorate.admin.v1.ReleaseRestoreResponse;
@@ -76,7 +77,11 @@ public record RestoreHolds(Services services, UserDefinition user) {
     return services.changes().by(user).makeAsItIs(change);
   }
 
-  public CompletableFuture<ReleaseRestoreResponse> release(ReleaseRestoreRequest request) {
+  /**
+   * @param watcher learns the changes before they are made, and those of a plan too
+   */
+  public CompletableFuture<ReleaseRestoreResponse> release(
+      ReleaseRestoreRequest request, Definitions.Watcher watcher) {
     List<QueueDefinition> held = choose(request.getVhost(), request.getQueue());
     boolean hasTrash =
         request.getVhost().isEmpty() && RestoreHold.ofTrash(services.catalog()) != RestoreHold.NONE;
@@ -91,18 +96,26 @@ public record RestoreHolds(Services services, UserDefinition user) {
                     .setVhost(one.vhost())
                     .setName(one.name())
                     .setType(one.type()));
-    if (request.getPlan()) {
-      return completedFuture(response.build());
-    }
+    List<CatalogChange> changes =
+        held.stream()
+            .<CatalogChange>map(
+                one -> new CatalogChange.HoldQueue(one.ref().id(), RestoreHold.NONE))
+            .toList();
+    CompletableFuture<?> counted = watcher.before(changes);
+    return request.getPlan()
+        ? counted.thenApply(all -> response.build())
+        : counted.thenCompose(all -> end(held, hasTrash)).thenApply(all -> response.build());
+  }
+
+  private CompletableFuture<?> end(List<QueueDefinition> held, boolean hasTrash) {
     CompletableFuture<?> done =
         hasTrash ? make(RestoreHold.setOfTrash(RestoreHold.NONE)) : completedFuture(null);
     return done.thenCompose(
-            trash ->
-                Batches.run(
-                    held,
-                    one -> change(one.ref().id(), hold -> RestoreHold.NONE),
-                    services.executor()))
-        .thenApply(all -> response.build());
+        trash ->
+            Batches.run(
+                held,
+                one -> change(one.ref().id(), hold -> RestoreHold.NONE),
+                services.executor()));
   }
 
   /** A mistyped name must not look like a queue that is released. */

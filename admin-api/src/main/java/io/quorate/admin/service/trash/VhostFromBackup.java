@@ -80,8 +80,13 @@ public final class VhostFromBackup {
   }
 
   public CompletableFuture<BackupProgress> begin() {
+    Catalog catalog = services.catalog();
+    account
+        .setExchanges(file.countMissing("exchanges", name -> catalog.exchange(vhost, name) != null))
+        .setQueues(file.countMissing("queues", name -> catalog.queue(vhost, name) != null))
+        .setBindings(file.count("bindings"));
     CompletableFuture<?> prepared;
-    if (isMarked() || services.catalog().queues(vhost).isEmpty()) {
+    if (isMarked() || catalog.queues(vhost).isEmpty()) {
       VhostFile policies = file.policies();
       account.setPolicies(policies.count("policies") + policies.count("parameters"));
       prepared =
@@ -94,10 +99,6 @@ public final class VhostFromBackup {
               .formatted(vhost));
       prepared = completedFuture(null);
     }
-    account
-        .setExchanges(file.count("exchanges"))
-        .setQueues(file.count("queues"))
-        .setBindings(file.count("bindings"));
     return prepared
         .thenComposeAsync(done -> declareChangedQueues(), services.executor())
         .thenCompose(done -> take(file.topology()))

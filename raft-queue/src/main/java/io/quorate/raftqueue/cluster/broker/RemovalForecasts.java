@@ -59,6 +59,7 @@ final class RemovalForecasts {
         .setDeliveryLimit(settings.deliveryLimit())
         .setCountsOnlyFailures(settings.retryCounts() == RetryCounts.FAILURES)
         .setExpiresMs(settings.expires())
+        .setLacksHold(!settings.isHeld())
         .build();
   }
 

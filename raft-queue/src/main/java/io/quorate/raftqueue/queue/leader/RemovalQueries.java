@@ -4,6 +4,7 @@ import io.quorate.link.v1.RemovalCount;
 import io.quorate.link.v1.RemovalCounts;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.RestoreHold;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
 import io.quorate.raftqueue.operation.LimitCodec;
 import io.quorate.raftqueue.queue.QueueState;
@@ -57,7 +58,8 @@ final class RemovalQueries {
                 LimitCodec.decode(count.getLimits()),
                 count.getDeliveryLimit(),
                 count.getCountsOnlyFailures() ? RetryCounts.FAILURES : RetryCounts.ALL,
-                count.getExpiresMs());
+                count.getExpiresMs(),
+                count.getLacksHold() ? RestoreHold.NONE : queue.settings().heldUpTo());
     return steps + queue.countRemovals(next, count, maxSteps);
   }
 }

@@ -185,7 +185,8 @@ public final class BackupCommand extends CommandGroup {
         "Let retention and times to live apply to what a restore has returned.",
         "",
         "They are held after a restore, so that you can look at everything first. What is overdue"
-            + " is removed at once. Without a queue or --vhost, all queues and the trash are released."
+            + " is removed at once, so the command counts it and asks first."
+            + " Without a queue or --vhost, all queues and the trash are released."
       },
       footer = "  quorate backup release --plan")
   void release(

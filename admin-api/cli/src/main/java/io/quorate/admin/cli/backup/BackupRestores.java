@@ -44,7 +44,7 @@ record BackupRestores(RootCommand root, AdminClient client) {
         done,
         out -> {
           TrashText.printAccount(
-              queue.messages(),
+              done.getMessages(),
               queue.messages(),
               queue.messages() - done.getMessages(),
               done.getTarget(),
@@ -128,9 +128,19 @@ record BackupRestores(RootCommand root, AdminClient client) {
   private static void printVhost(
       String name, long restored, long all, BackupProgress result, PrintWriter out) {
     RestoredDefinitions definitions = result.getDefinitions();
-    out.println(PlainText.printable(TrashText.describeVhost("vhost " + name, definitions)));
+    int added =
+        definitions.getExchanges()
+            + definitions.getQueues()
+            + definitions.getPolicies()
+            + definitions.getParameters()
+            + definitions.getUsers();
+    out.println(
+        PlainText.printable(
+            added == 0
+                ? "vhost " + name + " lacks no exchange and no queue of the backup"
+                : TrashText.describeVhost("vhost " + name, definitions)));
     printLine(
-        String.format(Locale.ROOT, "%,d of %s have returned", restored, count(all, "message")),
+        String.format(Locale.ROOT, "added %,d of %s", result.getMessages(), count(all, "message")),
         out);
     if (restored > result.getMessages()) {
       printLine(

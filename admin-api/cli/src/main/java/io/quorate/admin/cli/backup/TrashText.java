@@ -185,7 +185,7 @@ public final class TrashText {
   }
 
   /**
-   * @param earlier how many of the restored messages an earlier command had returned
+   * @param earlier how many of all the messages an earlier command had returned
    */
   static void printAccount(
       long restored,

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Shows what new policies or arguments remove, asks for it, and prints how to undo it. */
+/** Shows what new settings of queues remove, asks for it, and prints how to undo it. */
 public final class ImpactLines {
 
   private static final int MAX_SHOWN = 20;
@@ -154,7 +154,7 @@ public final class ImpactLines {
     if (impact.getOmittedRemovals() > 0) {
       lines.add("'quorate trash list' shows the entries of the further queues");
     }
-    return lines;
+    return lines.size() == 1 ? List.of() : lines;
   }
 
   /** The command that makes a policy as it was. */

@@ -171,7 +171,11 @@ public record QueueSettings(
 
   /** These settings with other values for all that removes waiting messages or the queue. */
   public QueueSettings withRemovalRules(
-      DropLimits limits, long newDeliveryLimit, RetryCounts newRetryCounts, long newExpires) {
+      DropLimits limits,
+      long newDeliveryLimit,
+      RetryCounts newRetryCounts,
+      long newExpires,
+      long newHeldUpTo) {
     return new QueueSettings(
         limits.messageTtl(),
         newExpires,
@@ -200,7 +204,7 @@ public record QueueSettings(
         cacheTtl,
         maxUnacked,
         tenants,
-        heldUpTo,
+        newHeldUpTo,
         isBelowLevel5);
   }
 
@@ -266,6 +270,11 @@ public record QueueSettings(
   /** Whether a {@link RestoreHold} suspends {@code expires}, and the retention of a stream. */
   public boolean isHeld() {
     return heldUpTo != RestoreHold.NONE;
+  }
+
+  /** Whether these settings lack the {@link RestoreHold} that others have. */
+  public boolean endsHoldOf(QueueSettings other) {
+    return other.isHeld() && !isHeld();
   }
 
   /** Whether a message can be beyond this delivery limit, and within that of other settings. */

@@ -67,7 +67,9 @@ final class RemovalCounter {
 
   /** Returns whether it has reached the end. */
   private boolean countUnfit(long maxSteps) {
-    if (next.messageTtl() >= present.messageTtl() && !next.allowsFewerDeliveriesThan(present)) {
+    if (next.messageTtl() >= present.messageTtl()
+        && !next.allowsFewerDeliveriesThan(present)
+        && !next.endsHoldOf(present)) {
       return true;
     }
     long position = messages.firstFrom(count.getPosition());
@@ -158,7 +160,8 @@ final class RemovalCounter {
 
   /** A queue that nobody uses is deleted with all that the other rules leave in it. */
   private void countUnused() {
-    if (next.expires() < present.expires() && !queue.consumers().anyActive()) {
+    long presentMs = next.endsHoldOf(present) ? QueueSettings.UNLIMITED : present.expires();
+    if (next.expires() < presentMs && !queue.consumers().anyActive()) {
       long rest = messages.count() - queue.letterCount();
       long restBytes = messages.payload() - queue.letterBytes(); // with the letters' properties
       for (Part part : count.getPartsList()) {
