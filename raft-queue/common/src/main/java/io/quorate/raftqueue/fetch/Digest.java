@@ -12,14 +12,15 @@ import java.util.zip.CRC32C;
 public final class Digest {
   private final String expected;
   private final Consumer<ByteBuffer> update;
+  private final Supplier<String> value;
+  private final Runnable reset;
 
-  /** Returns the value, and begins anew. */
-  private final Supplier<String> take;
-
-  private Digest(String expected, Consumer<ByteBuffer> update, Supplier<String> take) {
+  private Digest(
+      String expected, Consumer<ByteBuffer> update, Supplier<String> value, Runnable reset) {
     this.expected = expected;
     this.update = update;
-    this.take = take;
+    this.value = value;
+    this.reset = reset;
   }
 
   /**
@@ -28,7 +29,8 @@ public final class Digest {
   public static Digest md5(String expected) {
     try {
       MessageDigest digest = MessageDigest.getInstance("MD5");
-      return new Digest(expected, digest::update, () -> HexFormat.of().formatHex(digest.digest()));
+      return new Digest(
+          expected, digest::update, () -> HexFormat.of().formatHex(digest.digest()), digest::reset);
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("every Java platform has MD5", e);
     }
@@ -39,11 +41,8 @@ public final class Digest {
     return new Digest(
         HexFormat.of().toHexDigits(expected),
         crc::update,
-        () -> {
-          String hex = HexFormat.of().toHexDigits((int) crc.getValue());
-          crc.reset();
-          return hex;
-        });
+        () -> HexFormat.of().toHexDigits((int) crc.getValue()),
+        crc::reset);
   }
 
   void update(ByteBuffer data) {
@@ -51,11 +50,12 @@ public final class Digest {
   }
 
   void restart() {
-    take.get();
+    reset.run();
   }
 
   void verify() throws FetchTarget.WrongBytesException {
-    String found = take.get();
+    String found = value.get();
+    restart();
     if (!expected.equals(found)) {
       throw new FetchTarget.WrongBytesException(
           "wrong digest: expected %s, got %s".formatted(expected, found));
