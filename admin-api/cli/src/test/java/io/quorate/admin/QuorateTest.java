@@ -613,7 +613,8 @@ class QuorateTest {
                 + "\"stats_error\":\"\",\"policy\":\"\",\"operator_policy\":\"\",\"problem\":"
                 + "\"No consumer reads the queue. 11 messages wait.\",\"problem_severity\":\"warning\","
                 + "\"problem_kinds\":[\"no_consumer\"],\"type\":\"classic\",\"stream\":null,"
-                + "\"paused\":false,\"moving_to_shard\":null,\"settings_without_effect\":[],\"settings\":[]}");
+                + "\"paused\":false,\"moving_to_shard\":null,\"settings_without_effect\":[],\"settings\":[],"
+                + "\"previous_arguments\":null}");
     assertThat(answer.getAsJsonArray("replicas").get(1).toString())
         .isEqualTo(
             "{\"node\":2,\"reachable\":true,\"role\":\"leader\",\"term\":1,\"commit_index\":22,"
