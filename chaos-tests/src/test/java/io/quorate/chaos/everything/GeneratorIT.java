@@ -80,6 +80,9 @@ class GeneratorIT {
           // They change the settings of a node, which the workload leaves at their defaults.
           "SetSetting|ReloadSettings|\\w+ /settings/.*",
           "ExportDefinitions|Backup|Restore(Queue|Messages)|ReplayStream|SetOffset|post /transform",
+          "RecordBackup|RestoreVhost",
+          // The run makes this call itself, in each cluster that it restores from a backup.
+          "ReleaseRestore",
           // They concern users, names and figures.
           "(Put|Delete)User|\\w+ /(users|user-limits|topic-permissions|session|sign-on)(/.*)?",
           "\\w+ /(cluster-name|feature-flags|reset|global-parameters)(/.*)?",
