@@ -3,8 +3,6 @@ package io.quorate.raftqueue.queue;
 import io.quorate.log.v1.Drop;
 import io.quorate.log.v1.LetterRoute;
 import io.quorate.message.v1.Message;
-import io.quorate.raftqueue.api.catalog.Catalog;
-import io.quorate.raftqueue.api.catalog.DelayHeader;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.message.DeadLetterFormat;
@@ -118,17 +116,6 @@ public record DeadLetter(
   /** An acked message as it was published. */
   public Message messageForHistory() {
     return message.toBuilder().clearFailures().clearAnnotations().clearMark().build();
-  }
-
-  /** A delay that no exchange has served yet is served by a delaying dead-letter exchange. */
-  public static long delayMs(
-      Catalog catalog, String vhost, String exchange, DeadLetterFormat.Letter letter) {
-    long delayMs = DelayHeader.millis(letter.properties().headers().get(DelayHeader.NAME));
-    return delayMs > 0
-            && DelayHeader.passesDelayingExchange(
-                catalog, vhost, exchange, letter.routingKeys(), letter.properties())
-        ? delayMs
-        : 0;
   }
 
   public static boolean isProducer(String name) {

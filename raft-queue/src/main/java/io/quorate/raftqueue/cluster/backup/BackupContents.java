@@ -29,6 +29,7 @@ import io.quorate.raftqueue.queue.storage.QueueMessages;
 import io.quorate.raftqueue.stream.StreamState;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,7 +37,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -70,8 +70,11 @@ final class BackupContents {
     /** Those of them that become letters. */
     final Map<Long, Drop> drops = new TreeMap<>();
 
-    /** By their source, in the order of their positions. */
-    final Map<String, Incoming> incoming = new LinkedHashMap<>();
+    /** One for each source, in the order of their positions. */
+    final List<Incoming> incoming = new ArrayList<>();
+
+    /** Those of them that are gathered message by message, by their producer. */
+    private final Map<String, IncomingMessages> singleMessages = new HashMap<>();
 
     Found(QueueDefinition definition) {
       this.definition = definition;
@@ -176,17 +179,13 @@ final class BackupContents {
 
   private static void describe(Found queue, BackupGroup group, QueueState state) {
     QueueMessages messages = state.messages();
-    AtomicLong letters = new AtomicLong();
-    for (long chunk : messages.chunksWith(Column.DEAD_LETTER)) {
-      messages.forEachValue(
-          chunk, Column.DEAD_LETTER, (position, value) -> letters.incrementAndGet());
-    }
+    int letters = SavedLetters.positionsIn(messages).size();
     StreamState stream = state.stream();
     queue.group = group;
-    queue.messages = state.length() - letters.get();
+    queue.messages = state.length() - letters;
     queue.bytes = stream == null ? messages.diskBytes() : stream.bytes();
     queue.lastPosition = state.nextPosition() - 1;
-    queue.hasLetters = letters.get() > 0;
+    queue.hasLetters = letters > 0;
   }
 
   private void add(
@@ -194,10 +193,16 @@ final class BackupContents {
       IncomingMessages.Source source,
       IncomingMessages.Item item,
       BiFunction<ShardState, SavedMessage, SavedMessage.Builder> asInTarget) {
-    Incoming known =
-        target.incoming.computeIfAbsent(
-            source.producer(), name -> new IncomingMessages(shards, source, asInTarget));
-    ((IncomingMessages) known).add(item);
+    target
+        .singleMessages
+        .computeIfAbsent(
+            source.producer(),
+            name -> {
+              IncomingMessages added = new IncomingMessages(shards, source, asInTarget);
+              target.incoming.add(added);
+              return added;
+            })
+        .add(item);
   }
 
   // ---- transactions
@@ -281,11 +286,10 @@ final class BackupContents {
     StreamState stream = entry.stream();
     Incoming rest =
         stream == null ? restOf(group, entry) : new IncomingRecords(shards, group, entry, stream);
-    String key = group.getGroup() + "/" + entry.record().getNumber();
     if (restore.getAfterNumber() == 0) {
-      target.incoming.put(key, rest);
+      target.incoming.add(rest);
     } else {
-      laterRestores.add(() -> target.incoming.put(key, rest));
+      laterRestores.add(() -> target.incoming.add(rest));
     }
   }
 
@@ -339,7 +343,7 @@ final class BackupContents {
           queue.settled::contains,
           (letter, isForHistory, routed) -> {
             List<Found> targets =
-                routed.stream().map(to -> target(to.ref().id())).filter(Objects::nonNull).toList();
+                routed.stream().map(to -> target(to.id())).filter(Objects::nonNull).toList();
             targets.forEach(target -> add(target, forwarded, letter, letters::forwarded));
             // An acked message was processed, so it never returns to its queue.
             Found home = targets.isEmpty() && !isForHistory ? homeOf(queue) : null;
@@ -370,7 +374,7 @@ final class BackupContents {
 
   private void removeTaken(BackupGroup group) throws IOException {
     for (Found queue : queuesIn(group)) {
-      for (Incoming incoming : queue.incoming.values()) {
+      for (Incoming incoming : queue.incoming) {
         ShardState state = shards.open(group, Set.of());
         incoming.removeTaken(Objects.requireNonNull(SavedShards.find(state, queue.id())));
       }

@@ -46,11 +46,11 @@ public final class BackupQueues {
     }
 
     public long messages() {
-      return found.messages + found.incoming.values().stream().mapToLong(Incoming::count).sum();
+      return found.messages + found.incoming.stream().mapToLong(Incoming::count).sum();
     }
 
     public long bytes() {
-      return found.bytes + found.incoming.values().stream().mapToLong(Incoming::bytes).sum();
+      return found.bytes + found.incoming.stream().mapToLong(Incoming::bytes).sum();
     }
 
     /** No message that had arrived in the queue has a higher position. */
@@ -141,7 +141,7 @@ public final class BackupQueues {
       queue = listed.found;
       wanted = listed.contents.wantedFor(queue.definition.vhost());
       long base = queue.lastPosition;
-      for (Incoming next : queue.incoming.values()) {
+      for (Incoming next : queue.incoming) {
         if (next.count() > 0) {
           incoming.put(base, next.open(base, wanted));
           base += next.count();

@@ -5,7 +5,6 @@ import io.quorate.log.v1.LetterRoute;
 import io.quorate.message.v1.MessageKeys;
 import io.quorate.message.v1.SavedMessage;
 import io.quorate.raftqueue.api.catalog.BoundedRouting;
-import io.quorate.raftqueue.api.catalog.KeyHeaders;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.failure.RefusedException;
@@ -13,6 +12,7 @@ import io.quorate.raftqueue.api.message.DeadLetterFormat;
 import io.quorate.raftqueue.api.message.PublishOptions;
 import io.quorate.raftqueue.catalog.LocalCatalog;
 import io.quorate.raftqueue.queue.DeadLetter;
+import io.quorate.raftqueue.queue.OutgoingLetter;
 import io.quorate.raftqueue.queue.QueueState;
 import io.quorate.raftqueue.queue.ShardState;
 import io.quorate.raftqueue.queue.saved.SavedParts;
@@ -34,8 +34,7 @@ final class SavedLetters {
     /**
      * @param targets none if no queue is bound
      */
-    void onLetter(
-        IncomingMessages.Item letter, boolean isForHistory, List<QueueDefinition> targets);
+    void onLetter(IncomingMessages.Item letter, boolean isForHistory, List<QueueRef> targets);
   }
 
   private final LocalCatalog catalog;
@@ -74,11 +73,7 @@ final class SavedLetters {
    */
   void forEach(ShardState state, LongPredicate isGone, Listener listener) throws IOException {
     QueueMessages messages = queueIn(state).messages();
-    List<Long> positions = new ArrayList<>();
-    for (long chunk : messages.chunksWith(Column.DEAD_LETTER)) {
-      messages.forEachValue(
-          chunk, Column.DEAD_LETTER, (position, value) -> positions.add(position));
-    }
+    List<Long> positions = positionsIn(messages);
     positions.removeIf(isGone::test);
     positions.sort(Comparator.comparingLong(at -> messages.value(Column.DEAD_LETTER, at)));
     positions.addAll(committed.keySet());
@@ -101,6 +96,15 @@ final class SavedLetters {
     }
   }
 
+  static List<Long> positionsIn(QueueMessages messages) {
+    List<Long> positions = new ArrayList<>();
+    for (long chunk : messages.chunksWith(Column.DEAD_LETTER)) {
+      messages.forEachValue(
+          chunk, Column.DEAD_LETTER, (position, value) -> positions.add(position));
+    }
+    return positions;
+  }
+
   private DeadLetter letterOf(ShardState state, SavedMessage saved) {
     QueueState queue = queueIn(state);
     long position = saved.getPosition();
@@ -119,24 +123,22 @@ final class SavedLetters {
         false);
   }
 
-  private List<QueueDefinition> targetsOf(DeadLetter letter) {
-    boolean isLarge = letter.message().hasLargeBody();
+  private List<QueueRef> targetsOf(DeadLetter letter) {
     if (letter.reason() == Drop.Reason.ACKED) {
       String name = letter.historyStream(catalog.settings(source));
       QueueDefinition stream = name == null ? null : catalog.queue(source.vhost(), name);
-      return stream == null || !stream.isStream() || isLarge ? List.of() : List.of(stream);
+      return stream == null || !stream.isStream() || letter.message().hasLargeBody()
+          ? List.of()
+          : List.of(stream.ref());
     }
     LetterRoute route = letter.route();
     if (route == null) {
       return List.of();
     }
-    DeadLetterFormat.Letter formatted = formatted(letter, route);
-    List<QueueDefinition> targets =
-        route(route.getExchange(), formatted).stream()
-            .map(queue -> Objects.requireNonNull(catalog.queue(queue.id())))
-            .filter(queue -> !formatted.isCycle().test(queue.name()))
-            .toList();
-    return isLarge && targets.stream().anyMatch(QueueDefinition::isStream) ? List.of() : targets;
+    OutgoingLetter outgoing = outgoing(letter, route);
+    List<QueueRef> targets =
+        outgoing.targetsAmong(route(route.getExchange(), outgoing.formatted()));
+    return outgoing.isTooLargeFor(targets) ? List.of() : targets;
   }
 
   private List<QueueRef> route(String exchange, DeadLetterFormat.Letter letter) {
@@ -149,9 +151,8 @@ final class SavedLetters {
     }
   }
 
-  private DeadLetterFormat.Letter formatted(DeadLetter letter, LetterRoute route) {
-    return format.format(
-        letter.message(), letter.death(source, route, timeMs, catalog.membership().level()));
+  private OutgoingLetter outgoing(DeadLetter letter, LetterRoute route) {
+    return new OutgoingLetter(catalog, format, source, letter, route, timeMs);
   }
 
   /** A letter as its targets get it. */
@@ -160,21 +161,16 @@ final class SavedLetters {
     if (letter.reason() == Drop.Reason.ACKED) {
       return SavedMessage.newBuilder().setMessage(letter.messageForHistory());
     }
-    LetterRoute route = Objects.requireNonNull(letter.route());
-    DeadLetterFormat.Letter formatted = formatted(letter, route);
-    String exchange = route.getExchange();
-    long delayMs = DeadLetter.delayMs(catalog, source.vhost(), exchange, formatted);
-    MessageKeys keys =
-        KeyHeaders.read(
-            catalog, source.vhost(), exchange, formatted.routingKeys(), formatted.properties());
+    OutgoingLetter outgoing = outgoing(letter, Objects.requireNonNull(letter.route()));
+    PublishOptions options = outgoing.options(null);
+    MessageKeys keys = options.keys();
     SavedMessage.Builder arrived =
         SavedMessage.newBuilder()
-            .setMessage(formatted.message())
-            .setReadyAtMs(delayMs == 0 ? 0 : timeMs + delayMs)
-            .setGroup(
-                PublishOptions.group(formatted.properties().headers().get(PublishOptions.GROUP)))
+            .setMessage(outgoing.formatted().message())
+            .setReadyAtMs(options.delayMs() == 0 ? 0 : timeMs + options.delayMs())
+            .setGroup(options.group())
             .setDelayKey(keys == null ? 0 : keys.getDelayKey());
-    return formatted.priority() < 0 ? arrived : arrived.setPriority(formatted.priority());
+    return options.priority() < 0 ? arrived : arrived.setPriority(options.priority());
   }
 
   /**

@@ -8,13 +8,11 @@ import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.CurrentCatalog;
 import io.quorate.raftqueue.api.RetainedExchange;
 import io.quorate.raftqueue.api.catalog.BoundedRouting;
-import io.quorate.raftqueue.api.catalog.KeyHeaders;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
 import io.quorate.raftqueue.api.catalog.Remnant;
-import io.quorate.raftqueue.api.catalog.RoutedQueues;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.api.memory.VhostBytes;
 import io.quorate.raftqueue.api.message.Completion;
@@ -30,6 +28,7 @@ import io.quorate.raftqueue.client.JoinedCompletion;
 import io.quorate.raftqueue.cluster.peer.ClusterClock;
 import io.quorate.raftqueue.queue.DeadLetter;
 import io.quorate.raftqueue.queue.DeadLetter.Fate;
+import io.quorate.raftqueue.queue.OutgoingLetter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -155,16 +154,15 @@ public final class DeadLetterForwarder {
       return;
     }
     String exchange = route.getExchange();
-    DeadLetterFormat.Letter formatted =
-        format.format(
-            letter.message(),
-            letter.death(source, route, clock.millis(), catalog.membership().level()));
+    OutgoingLetter outgoing =
+        new OutgoingLetter(catalog, format, source, letter, route, clock.millis());
+    DeadLetterFormat.Letter formatted = outgoing.formatted();
     List<QueueRef> queues = route(current, source, letter.number(), exchange, formatted);
     if (queues == null) {
       done.accept(Fate.UNWANTED);
       return;
     }
-    List<QueueRef> targets = RoutedQueues.filter(queues, to -> !isCycle(to, formatted));
+    List<QueueRef> targets = outgoing.targetsAmong(queues);
     if (targets.isEmpty()) {
       if (!queues.isEmpty()) {
         countFlow(source, route, targets);
@@ -188,29 +186,19 @@ public final class DeadLetterForwarder {
               : lost(source, exchange, Fate.REFUSED, "its virtual host has twice its quota"));
       return;
     }
-    MessageKeys keys =
-        KeyHeaders.read(
-            catalog, source.vhost(), exchange, formatted.routingKeys(), formatted.properties());
+    PublishOptions options = outgoing.options(number(letter, route.getIsAtLeastOnce()));
+    MessageKeys keys = options.keys();
     long room = roomForTargets(formatted.message(), keys);
     if (targets.stream().anyMatch(target -> targetBytes(target, keys) > room)) {
       logStay(source, exchange, "with its headers, it is too large for a queue");
       done.accept(Fate.UNWANTED);
       return;
     }
-    if (letter.message().hasLargeBody() && targets.stream().anyMatch(this::isStream)) {
+    if (outgoing.isTooLargeFor(targets)) {
       logStay(source, exchange, "its body is too large for a stream");
       done.accept(Fate.UNWANTED);
       return;
     }
-    PublishOptions options =
-        new PublishOptions(
-                QueueSettings.UNLIMITED,
-                DeadLetter.delayMs(catalog, source.vhost(), exchange, formatted),
-                formatted.priority(),
-                number(letter, route.getIsAtLeastOnce()),
-                PublishOptions.group(formatted.properties().headers().get(PublishOptions.GROUP)),
-                keys)
-            .asNoDuplicate(); // not each protocol has its deaths among the headers
     publishInParts(
         formatted.message(),
         options,
@@ -454,15 +442,5 @@ public final class DeadLetterForwarder {
     long now = clock.millis();
     long last = lastLogged.get();
     return now - last >= LOG_INTERVAL_MS && lastLogged.compareAndSet(last, now);
-  }
-
-  private boolean isStream(QueueRef target) {
-    QueueDefinition queue = catalog.queue(target.id());
-    return queue != null && queue.isStream();
-  }
-
-  private boolean isCycle(QueueRef target, DeadLetterFormat.Letter letter) {
-    QueueDefinition queue = catalog.queue(target.id());
-    return queue != null && letter.isCycle().test(queue.name());
   }
 }
