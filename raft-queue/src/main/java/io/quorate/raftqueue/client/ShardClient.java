@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -55,6 +56,9 @@ import org.jspecify.annotations.Nullable;
  * holds the lock has chosen this client, and is not led elsewhere.
  */
 public final class ShardClient {
+
+  /** Of all {@link ShardUpload}s. */
+  final AtomicInteger partsInFlight = new AtomicInteger();
 
   private final int shard;
   private final AtomicLong ids;

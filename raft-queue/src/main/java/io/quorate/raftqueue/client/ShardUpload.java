@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  * repeats only the parts that were not committed.
  */
 public final class ShardUpload implements BodyUpload {
-  /** The messages of other publishers wait behind at most so many parts of one body. */
+  /**
+   * The messages of other publishers wait behind the parts in flight. So the uploads of a node to
+   * one shard share so many, but each may always have one.
+   */
   private static final int MAX_IN_FLIGHT = 4;
 
   private record Part(BodyChange.Part content, CompletableFuture<Void> stored) {}
@@ -102,9 +105,12 @@ public final class ShardUpload implements BodyUpload {
 
   /** No part is sent before the body is admitted, so a refused body does not enter the log. */
   private void sendParts() {
-    while (isBegun && inFlight < MAX_IN_FLIGHT && !unsent.isEmpty()) {
+    while (isBegun
+        && !unsent.isEmpty()
+        && (inFlight == 0 || client.partsInFlight.get() < MAX_IN_FLIGHT)) {
       Part part = unsent.remove();
       inFlight++;
+      client.partsInFlight.incrementAndGet();
       client.changeBody(change().setPart(part.content()), outcome -> onAnswered(part, outcome));
     }
   }
@@ -120,6 +126,7 @@ public final class ShardUpload implements BodyUpload {
 
   private synchronized void onAnswered(Part part, Outcome outcome) {
     inFlight--;
+    client.partsInFlight.decrementAndGet();
     if (outcome != Outcome.ACCEPTED) {
       part.stored().completeExceptionally(fail(refusal(outcome, "its shard has given it up")));
       return;

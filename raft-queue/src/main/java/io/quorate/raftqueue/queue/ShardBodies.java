@@ -119,7 +119,7 @@ public final class ShardBodies {
     }
     BodyRecord.Builder record =
         BodyRecord.newBuilder().setId(id).setBytes(begin.getBytes()).setVhost(begin.getVhost());
-    put(record.addHolders(holder(sender)).setHolds(1).setBegunMs(timeMs), store.createQueue(id, 1));
+    put(record.addHolders(holder(sender)).setHolds(1).setBegunMs(timeMs), store.createParts(id, 1));
     return true;
   }
 
@@ -201,6 +201,6 @@ public final class ShardBodies {
     parts += record.getNextPosition() - 1;
     put(
         record.getBody().toBuilder(),
-        store.createQueue(record.getQueueId(), record.getNextPosition()));
+        store.createParts(record.getQueueId(), record.getNextPosition()));
   }
 }

@@ -3,6 +3,7 @@ package io.quorate.raftqueue.shard;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.log.v1.Batch;
+import io.quorate.log.v1.Operation;
 import io.quorate.raftqueue.queue.storage.ArraySharing;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -13,7 +14,7 @@ final class EntryParser {
 
   private EntryParser() {}
 
-  /** The only message of an entry may refer to its array: see {@link ArraySharing}. */
+  /** The only message or part of an entry may refer to its array: see {@link ArraySharing}. */
   @SuppressWarnings("ByteBufferBackingArray") // only its length is read
   static Batch parse(ByteBuffer entry) {
     try {
@@ -32,8 +33,11 @@ final class EntryParser {
   }
 
   private static int onlyMessageBytes(Batch batch) {
-    return batch.getRunsCount() == 1 && batch.getRuns(0).getOperationsCount() == 1
-        ? batch.getRuns(0).getOperations(0).getEnqueue().getMessage().getSerializedSize()
-        : 0;
+    if (batch.getRunsCount() != 1 || batch.getRuns(0).getOperationsCount() != 1) {
+      return 0;
+    }
+    Operation only = batch.getRuns(0).getOperations(0);
+    return only.getEnqueue().getMessage().getSerializedSize()
+        + only.getBody().getPart().getData().size();
   }
 }

@@ -12,7 +12,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 class EntryParserTest {
 
   @ParameterizedTest
-  @CsvSource({"2000000, 2100000, true", "2000000, 3000000, false", "500000, 510000, false"})
+  @CsvSource({
+    "2000000, 2100000, true",
+    "2000000, 3000000, false",
+    "262144, 263000, true",
+    "200000, 210000, false"
+  })
   void onlyALargeMessageThatFillsItsArrayRefersToIt(int bodyBytes, int arrayBytes, boolean refers) {
     Batch.Builder builder = Batch.newBuilder();
     builder

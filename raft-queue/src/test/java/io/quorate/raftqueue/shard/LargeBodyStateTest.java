@@ -71,6 +71,20 @@ class LargeBodyStateTest {
                 Operation.newBuilder().setCreateQueue(CreateQueue.newBuilder().setQueueId(1))));
   }
 
+  @Test
+  void aPartIsPagedOutWithoutASweep() throws IOException {
+    long id = ShardBodies.idOf(1);
+    change(id, to -> to.setBegin(BodyChange.Begin.newBuilder().setBytes(2).setVhost("/")));
+    assertThat(applied.store().hasUnneeded()).isFalse();
+
+    change(
+        id, to -> to.setPart(BodyChange.Part.newBuilder().setData(ByteString.copyFromUtf8("x"))));
+    restart();
+
+    assertThat(applied.store().hasUnneeded()).isTrue();
+    assertThat(restored.store().hasUnneeded()).isTrue();
+  }
+
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5})
   void anyChangesLeaveBothEqual(long seed) throws IOException {

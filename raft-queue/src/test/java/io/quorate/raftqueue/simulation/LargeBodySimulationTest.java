@@ -148,6 +148,28 @@ class LargeBodySimulationTest {
     }
   }
 
+  /** Other publishers of the shard wait behind the parts that are in flight. */
+  @Test
+  void uploadsShareThePartsInFlightAndEachGoesOn() {
+    int partsOfEach = 12;
+    List<BodyUpload> uploads = new ArrayList<>();
+    for (int i = 0; i < 4; i++) {
+      uploads.add(
+          ShardUpload.begin(clients.get(0), newBody(0, partsOfEach * LargeBodies.PART_BYTES), "/"));
+    }
+    settle();
+    uploads.forEach(upload -> upload.write(content(partsOfEach * LargeBodies.PART_BYTES)));
+    publish(0, Message.getDefaultInstance(), () -> {});
+    for (int i = 0; i < partsOfEach; i++) {
+      settle();
+    }
+
+    assertThat(shards.get(0).committed().stream().takeWhile(operation -> !operation.hasEnqueue()))
+        .filteredOn(operation -> operation.getBody().hasPart())
+        .hasSize(4 + 3);
+    assertThat(uploads).allMatch(upload -> upload.stored().isDone());
+  }
+
   @Test
   void anUnreachableNodeKeepsTheBodiesThatItMayHaveAndNoLaterOnes() {
     LargeBody queued = storeIn(REMOTE);

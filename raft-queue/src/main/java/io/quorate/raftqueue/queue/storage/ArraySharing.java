@@ -1,9 +1,11 @@
 package io.quorate.raftqueue.queue.storage;
 
+import io.quorate.raftqueue.api.message.LargeBodies;
+
 /** Decides whether a parsed message refers to the array that it was read from, or is copied. */
 public final class ArraySharing {
 
-  private static final int LARGE_BYTES = 1 << 20;
+  private static final int LARGE_BYTES = LargeBodies.PART_BYTES;
 
   private ArraySharing() {}
 

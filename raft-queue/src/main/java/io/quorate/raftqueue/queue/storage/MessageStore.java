@@ -44,7 +44,10 @@ public final class MessageStore {
 
   private final Totals totals = new Totals();
   private final ResidentQueues residentQueues = new ResidentQueues();
-  private final ResidentQueues residentTrash = new ResidentQueues();
+
+  /** Those whose messages leave memory at once: the trash, and the parts of large bodies. */
+  private final ResidentQueues residentUnneeded = new ResidentQueues();
+
   private final Set<QueueMessages> trash = new LinkedHashSet<>();
   private final IdleChunks idle = new IdleChunks();
   private final BodyReferences bodyReferences = new BodyReferences(queues.values());
@@ -85,6 +88,16 @@ public final class MessageStore {
     return queue;
   }
 
+  /**
+   * Creates the parts of a large body. A body outlasts every sweep, so keeping its parts in memory
+   * would save no write, and the collector and each snapshot would copy them.
+   */
+  public QueueMessages createParts(long id, long nextPosition) {
+    QueueMessages parts = new QueueMessages(id, this, nextPosition, residentUnneeded);
+    queues.put(id, parts);
+    return parts;
+  }
+
   public void deleteQueue(QueueMessages queue) {
     queue.delete();
     queues.remove(queue.queueId(), queue);
@@ -96,7 +109,7 @@ public final class MessageStore {
    * by which page records, copies and repairs know them.
    */
   public QueueMessages createTrash(long number, long queueId, long nextPosition) {
-    QueueMessages entry = new QueueMessages(queueId, this, nextPosition, residentTrash);
+    QueueMessages entry = new QueueMessages(queueId, this, nextPosition, residentUnneeded);
     queues.put(FIRST_TRASH_KEY + number, entry);
     trash.add(entry);
     return entry;
@@ -242,13 +255,13 @@ public final class MessageStore {
     return idle.needsSweep();
   }
 
-  /** Whether messages are in memory that a sweep has found, or that are in the trash. */
+  /** Whether messages are in memory that a sweep has found, or that leave it at once. */
   public boolean hasUnneeded() {
     return nextUnneeded() != null;
   }
 
   private @Nullable Chunk nextUnneeded() {
-    QueueMessages entry = trash.isEmpty() ? null : residentTrash.largest();
+    QueueMessages entry = residentUnneeded.largest();
     return entry == null ? idle.peek() : entry.nextToPageOut(0);
   }
 

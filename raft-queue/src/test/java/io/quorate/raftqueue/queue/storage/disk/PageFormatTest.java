@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.quorate.log.v1.PageRecord;
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.message.LargeBodies;
 import java.io.IOException;
 import java.util.Arrays;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -12,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class PageFormatTest {
   @ParameterizedTest
-  @ValueSource(ints = {300_000, 3_000_000})
+  @ValueSource(ints = {200_000, 300_000, 3_000_000})
   void aSmallMessageDoesNotKeepItsPageInMemory(int neighbourBytes) throws IOException {
     Message small = Message.newBuilder().setBody(ByteString.copyFromUtf8("small")).build();
     PageRecord record =
@@ -31,6 +32,6 @@ class PageFormatTest {
     assertThat(read.getMessages(0)).isEqualTo(small);
     assertThat(read.getMessages(1).getBody().byteAt(0) == 1)
         .as("refers to the page")
-        .isEqualTo(neighbourBytes > 1 << 20);
+        .isEqualTo(neighbourBytes >= LargeBodies.PART_BYTES);
   }
 }
