@@ -4,6 +4,7 @@ import static io.quorate.amqp.protocol.FrameDecoder.FRAME_OVERHEAD;
 
 import io.quorate.frontend.wire.WireWriter;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * Writes frames (specification 4.2.3, 4.2.6); stateless, allocates nothing. After an {@link
@@ -63,10 +64,18 @@ public final class FrameWriter {
       ByteBuffer body,
       int frameMax) {
     contentStart(out, channel, method, encodedProperties, body.remaining());
-    body(out, channel, body, frameMax);
+    int room = bodyRoom(frameMax);
+    int end = body.limit();
+    while (body.hasRemaining()) {
+      int length = Math.min(room, body.remaining());
+      header(out, ProtocolConstants.FRAME_BODY, channel, length);
+      out.putBytes(body.limit(body.position() + length));
+      body.limit(end);
+      out.putByte(ProtocolConstants.FRAME_END);
+    }
   }
 
-  /** As {@link #content}, without the frames of the {@link #body}. */
+  /** As {@link #content}, without the frames of the body. */
   public static void contentStart(
       WireWriter out, int channel, Method method, ByteBuffer encodedProperties, long bodyOctets) {
     method(out, channel, method);
@@ -82,36 +91,15 @@ public final class FrameWriter {
     out.putByte(ProtocolConstants.FRAME_END);
   }
 
-  /** Writes a body, or the next part of one. */
-  public static void body(WireWriter out, int channel, ByteBuffer body, int frameMax) {
-    int room = bodyRoom(frameMax);
-    int end = body.limit();
-    while (body.hasRemaining()) {
-      int length = Math.min(room, body.remaining());
-      header(out, ProtocolConstants.FRAME_BODY, channel, length);
-      body.limit(body.position() + length);
-      out.putBytes(body);
-      body.limit(end);
-      out.putByte(ProtocolConstants.FRAME_END);
-    }
+  /** Writes one frame of a body, whose pieces together have so many octets. */
+  public static void bodyFrame(WireWriter out, int channel, List<ByteBuffer> pieces, int octets) {
+    header(out, ProtocolConstants.FRAME_BODY, channel, octets);
+    pieces.forEach(out::putBytes);
+    out.putByte(ProtocolConstants.FRAME_END);
   }
 
-  /**
-   * The octets that the header frame and the body frames of a content take, so that a writer can
-   * make room once.
-   *
-   * @param frameMax as in {@link #content}
-   */
-  public static long contentSize(int encodedPropertiesOctets, int bodyOctets, int frameMax) {
-    int room = bodyRoom(frameMax);
-    long bodyFrames = ((long) bodyOctets + room - 1) / room;
-    return CONTENT_HEADER_FIXED
-        + (long) encodedPropertiesOctets
-        + bodyOctets
-        + (bodyFrames + 1) * FRAME_OVERHEAD;
-  }
-
-  private static int bodyRoom(int frameMax) {
+  /** The most octets of a body in one frame. */
+  public static int bodyRoom(int frameMax) {
     if (frameMax == 0) {
       return Integer.MAX_VALUE;
     }

@@ -15,7 +15,6 @@ import io.quorate.raftqueue.api.memory.MemoryPool;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import io.quorate.raftqueue.api.stats.Throughput;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -103,21 +102,8 @@ final class NettyTransport implements Transport {
 
   @Override
   public void writeContent(int number, Method method, ByteString properties, ByteString body) {
-    ByteBufWriter writer =
-        writer((int) FrameWriter.contentSize(properties.size(), body.size(), frameMaxBytes));
-    int start = writer.position();
-    try {
-      FrameWriter.content(
-          writer,
-          number,
-          method,
-          properties.asReadOnlyByteBuffer(),
-          body.asReadOnlyByteBuffer(),
-          frameMaxBytes);
-    } catch (IllegalArgumentException e) {
-      writer.buffer().writerIndex(start);
-      throw e;
-    }
+    writeContentStart(number, method, properties, body.size());
+    writeBody(number, body);
   }
 
   @Override
@@ -135,10 +121,13 @@ final class NettyTransport implements Transport {
 
   @Override
   public void writeBody(int number, ByteString part) {
-    for (ByteBuffer piece : part.asReadOnlyByteBufferList()) { // one buffer would be a copy
-      ByteBufWriter writer =
-          writer((int) FrameWriter.contentSize(0, piece.remaining(), frameMaxBytes));
-      FrameWriter.body(writer, number, piece, frameMaxBytes);
+    // A buffer for all frames would be too large for Netty's pool, and so be new memory each time.
+    int room = FrameWriter.bodyRoom(frameMaxBytes);
+    for (int done = 0; done < part.size(); ) {
+      ByteString frame = part.substring(done, done + Math.min(room, part.size() - done));
+      FrameWriter.bodyFrame(
+          writer(frame.size()), number, frame.asReadOnlyByteBufferList(), frame.size());
+      done += frame.size();
     }
   }
 

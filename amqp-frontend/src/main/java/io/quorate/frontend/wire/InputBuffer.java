@@ -34,8 +34,8 @@ public final class InputBuffer {
     int taken = Math.min(size - partialFilled, in.remaining());
     int needed = partialFilled + taken;
     if (partial.length < needed) {
-      long doubled = Math.max(FIRST_PARTIAL, 2L * needed);
-      partial = Arrays.copyOf(partial, (int) Math.min(doubled, size));
+      long grown = Math.max(FIRST_PARTIAL, 2L * needed);
+      partial = Arrays.copyOf(partial, 2 * grown < size ? (int) grown : size);
     }
     in.get(partial, partialFilled, taken);
     partialFilled = needed;

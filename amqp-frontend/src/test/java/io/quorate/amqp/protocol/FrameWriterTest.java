@@ -29,14 +29,9 @@ class FrameWriterTest {
         ByteBuffer.allocate(bodySize + 5).put(3, body).position(3).limit(bodySize + 3);
     byte[] properties = {0x10, 0, 2};
     ByteArrayWriter out = new ByteArrayWriter();
-    FrameWriter.method(out, 9, DELIVER);
-    int methodSize = out.position();
-    out.clear();
     FrameWriter.content(out, 9, DELIVER, ByteBuffer.wrap(properties), lent, 4096);
     assertThat(lent.position()).isEqualTo(bodySize + 3);
     assertThat(lent.limit()).isEqualTo(bodySize + 3);
-    assertThat(out.position() - methodSize)
-        .isEqualTo((int) FrameWriter.contentSize(properties.length, bodySize, 4096));
 
     List<Integer> types = new ArrayList<>();
     ByteArrayOutputStream gathered = new ByteArrayOutputStream();
@@ -95,6 +90,6 @@ class FrameWriterTest {
 
   @Test
   void refusesAFrameMaxUnderTheProtocolsMinimum() {
-    assertThatIllegalArgumentException().isThrownBy(() -> FrameWriter.contentSize(1, 1, 100));
+    assertThatIllegalArgumentException().isThrownBy(() -> FrameWriter.bodyRoom(100));
   }
 }
