@@ -191,10 +191,11 @@ final class BookedClient implements AutoCloseable {
   }
 
   static byte[] body(int number, int bytes) {
-    return ByteBuffer.allocate(bytes)
-        .putInt(number)
-        .put(NOISE, number % BODY_BYTES, bytes - Integer.BYTES)
-        .array();
+    ByteBuffer body = ByteBuffer.allocate(bytes).putInt(number);
+    for (int piece = number; body.hasRemaining(); piece++) {
+      body.put(NOISE, piece % BODY_BYTES, Math.min(body.remaining(), BODY_BYTES));
+    }
+    return body.array();
   }
 
   /** Nothing else ends a write to a node that has stopped reading. */

@@ -22,6 +22,11 @@ public record Reordering(Kind kind, int messages, int node, boolean isLeaderKill
     GREEDY_CONSUMER
   }
 
+  /** The number of the message that has a body above 16 MiB. */
+  int largeMessage() {
+    return Math.floorMod(seed, messages);
+  }
+
   /** Returns the first of a seed. Their kinds take turns. */
   public static List<Reordering> draw(long seed, int count) {
     SplittableRandom random = new SplittableRandom(seed);

@@ -13,6 +13,7 @@ import io.quorate.chaos.cluster.Await;
 import io.quorate.chaos.cluster.Cluster;
 import java.io.IOException;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,7 @@ import java.util.function.Consumer;
 /** Plays one {@link Reordering}. Its clients use a node that stays up, and one consumer acks. */
 public final class ReorderingPlayer {
   private static final int BODY_BYTES = 2 << 10;
+  private static final int LARGE_BODY_BYTES = (16 << 20) + 12_345;
   private static final int BATCH = 250;
   private static final int PRIORITIES = 10;
 
@@ -77,6 +79,7 @@ public final class ReorderingPlayer {
     int leader = declare();
     int clientNode = leader % cluster.nodes().size() + 1;
     AdminApi admin = cluster.admin(clientNode);
+    admin.allowBodies(LARGE_BODY_BYTES);
     Connection connection = BookedClient.connect(cluster, clientNode, socket -> {});
     try {
       boolean hasTimes =
@@ -158,7 +161,8 @@ public final class ReorderingPlayer {
         case GREEDY_CONSUMER -> {}
       }
       book.onSent(System.currentTimeMillis(), waitMs, priority);
-      channel.basicPublish("", name, properties.build(), BookedClient.body(number, BODY_BYTES));
+      channel.basicPublish(
+          "", name, properties.build(), BookedClient.body(number, bytesOf(number)));
       if (number % BATCH == BATCH - 1 || number == incident.messages() - 1) {
         channel.waitForConfirmsOrDie(LIMIT.toMillis());
         book.onAllConfirmed(System.currentTimeMillis());
@@ -202,8 +206,15 @@ public final class ReorderingPlayer {
         tag -> {});
   }
 
-  private static int numberOf(Delivery delivery) {
-    return BookedClient.numberOf(delivery.getBody(), BODY_BYTES);
+  private int bytesOf(int number) {
+    return number == incident.largeMessage() ? LARGE_BODY_BYTES : BODY_BYTES;
+  }
+
+  private int numberOf(Delivery delivery) {
+    byte[] body = delivery.getBody();
+    return body.length < Integer.BYTES
+        ? -1
+        : BookedClient.numberOf(body, bytesOf(ByteBuffer.wrap(body).getInt()));
   }
 
   /** The judge names those that have not come in time. */

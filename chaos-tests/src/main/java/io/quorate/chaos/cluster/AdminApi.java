@@ -5,6 +5,7 @@ import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
+import io.quorate.admin.v1.AccessServiceGrpc;
 import io.quorate.admin.v1.BackupRequest;
 import io.quorate.admin.v1.BackupResponse;
 import io.quorate.admin.v1.ClusterServiceGrpc;
@@ -24,6 +25,7 @@ import io.quorate.admin.v1.PolicyServiceGrpc;
 import io.quorate.admin.v1.PolicySetting;
 import io.quorate.admin.v1.PurgeQueueRequest;
 import io.quorate.admin.v1.PurgeQueueResponse;
+import io.quorate.admin.v1.PutVhostRequest;
 import io.quorate.admin.v1.Queue;
 import io.quorate.admin.v1.QueueServiceGrpc;
 import io.quorate.admin.v1.QueueStats;
@@ -68,6 +70,7 @@ public record AdminApi(String address) {
   private static final Duration TRANSFER_LIMIT = Duration.ofSeconds(15);
 
   private static final int LEVEL_OF_TRASH = 4;
+  private static final int LEVEL_OF_LARGE_BODIES = 5;
 
   /** The node did not answer, or refused. */
   public static final class AdminException extends Exception {
@@ -330,6 +333,21 @@ public record AdminApi(String address) {
   }
 
   /** Lets all that a backup has returned expire again. */
+  public boolean hasLargeBodies() throws AdminException {
+    return status().getLevel() >= LEVEL_OF_LARGE_BODIES;
+  }
+
+  /** Raises the limit for the bodies of the default virtual host. */
+  public void allowBodies(long bytes) throws AdminException {
+    PutVhostRequest.Builder request =
+        PutVhostRequest.newBuilder().setName("/").putLimits("max-message-bytes", bytes);
+    call(
+        channel ->
+            AccessServiceGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(TRANSFER_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .putVhost(request.build()));
+  }
+
   public void releaseRestore() throws AdminException {
     call(channel -> trash(channel).releaseRestore(ReleaseRestoreRequest.getDefaultInstance()));
   }

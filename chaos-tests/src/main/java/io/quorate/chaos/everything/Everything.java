@@ -31,6 +31,7 @@ public final class Everything implements AutoCloseable {
   private static final long SEEDS_OF_A_RUN = 100_000;
 
   private static final int SCENARIOS_AT_ONCE = 40;
+  private static final int SCENARIOS_FOR_LARGE_BODY = 40;
   private static final int BACKUPS = 3;
 
   private final Cluster cluster;
@@ -48,6 +49,7 @@ public final class Everything implements AutoCloseable {
   private final Map<String, List<Scenario>> backups = new ConcurrentSkipListMap<>();
 
   private volatile boolean hasTrash;
+  private volatile boolean hasLargeBodies;
   private volatile boolean isStopped;
   private volatile boolean isSaving;
 
@@ -65,6 +67,7 @@ public final class Everything implements AutoCloseable {
         Performer.ANSWER_LIMIT,
         () -> {
           hasTrash = cluster.admin(cluster.nodes().get(0)).hasTrash();
+          hasLargeBodies = cluster.admin(cluster.nodes().get(0)).hasLargeBodies();
           new Operator("").addPublisher(Endpoint.of(cluster).get(0));
           return true;
         });
@@ -74,12 +77,18 @@ public final class Everything implements AutoCloseable {
           CompletableFuture.runAsync(
               () -> {
                 while (!isStopped) {
-                  play(Generator.draw(next.getAndIncrement(), hasTrash));
+                  play(draw(next.getAndIncrement()));
                 }
               },
               threads));
     }
     tasks.add(CompletableFuture.runAsync(() -> backUp(new Dice(seed), time), threads));
+  }
+
+  private Scenario draw(long seed) {
+    return hasLargeBodies && seed % SCENARIOS_FOR_LARGE_BODY == 4
+        ? Generator.draw(seed, Feature::drawWithLargeBody)
+        : Generator.draw(seed, hasTrash);
   }
 
   private void play(Scenario scenario) {

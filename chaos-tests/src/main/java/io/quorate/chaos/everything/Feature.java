@@ -59,7 +59,10 @@ enum Feature {
   RENEWED_EXCHANGE(0),
 
   // only in a cluster with a trash
-  RESTORES(0);
+  RESTORES(0),
+
+  // only from level 5 on
+  LARGE_BODY(0);
 
   private final int percent;
 
@@ -105,11 +108,34 @@ enum Feature {
     return drawn;
   }
 
+  /** It has nothing that refuses a large body by design, such as a stream or a transaction. */
+  static Set<Feature> drawWithLargeBody(Dice dice) {
+    Set<Feature> drawn =
+        EnumSet.of(
+            TIME_TO_LIVE,
+            DEAD_LETTERS,
+            DELAYED_RETRY,
+            PRIORITIES,
+            TENANTS,
+            EXCHANGES,
+            DELAYS,
+            REQUEUES,
+            REMOVALS,
+            PAUSES,
+            REPAIRS,
+            MESSAGE_MOVES,
+            SHARD_MOVES,
+            SHOVELS);
+    drawn.removeIf(feature -> !dice.isWithin(20 + feature.percent));
+    drawn.add(LARGE_BODY);
+    return drawn;
+  }
+
   static Set<Feature> draw(Dice dice) {
     if (dice.isWithin(20)) {
       return theme(dice);
     }
-    Set<Feature> drawn = EnumSet.complementOf(EnumSet.of(RESTORES));
+    Set<Feature> drawn = EnumSet.complementOf(EnumSet.of(RESTORES, LARGE_BODY));
     drawn.removeIf(feature -> !dice.isWithin(feature.percent));
     if (drawn.contains(RETRY_LOOP) && dice.isWithin(75)) {
       // With these, the rule against cycles or a key can end any message of a loop.

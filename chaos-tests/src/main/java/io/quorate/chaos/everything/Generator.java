@@ -58,7 +58,8 @@ final class Generator {
     dice = new Dice(seed);
     features = choice.apply(dice);
     batch = dice.isWithin(8) ? 1_500 : dice.number(6, 20, 60);
-    bytes = batch < 100 && (has(Feature.QUOTA) || dice.isWithin(10)) ? 4_000 : 16;
+    bytes =
+        batch < 100 && (has(Feature.QUOTA) || dice.isWithin(10)) ? Publishing.MAX_SMALL_BYTES : 16;
     settings = new SettingsGenerator(dice, features, batch, bytes);
     operatorNode = dice.below(NODES);
     publisherNode = dice.below(NODES);
@@ -100,7 +101,8 @@ final class Generator {
   // ---- topology
 
   private void drawTopology() {
-    add(Verb.ADD_VHOST, "");
+    Action vhost = Action.of(Verb.ADD_VHOST, "");
+    add(has(Feature.LARGE_BODY) ? vhost.with("maxBody", Publishing.LARGE_BYTES) : vhost);
     add(Verb.PERMIT, "", "write", ".*");
     declare(SINK, Map.of("x-queue-type", "classic"));
     for (String queue : queues) {
@@ -344,9 +346,11 @@ final class Generator {
   }
 
   private void publish(String exchange, String key) {
-    int count = published < MAX_MESSAGES ? dice.number(batch / 3, batch, batch) : 10;
+    boolean isLarge = published == 0 && has(Feature.LARGE_BODY);
+    int count = isLarge ? 1 : published < MAX_MESSAGES ? dice.number(batch / 3, batch, batch) : 10;
+    int size = isLarge ? Publishing.LARGE_BYTES : bytes;
     Map<String, Object> details =
-        Action.tableOf("key", key, "first", published, "count", count, "bytes", bytes);
+        Action.tableOf("key", key, "first", published, "count", count, "bytes", size);
     published += count;
     for (Feature feature : features) {
       boolean isUsual = feature == Feature.DEDUPLICATION || feature == Feature.TENANTS;
@@ -399,7 +403,7 @@ final class Generator {
       answer = "reject";
     }
     String by =
-        answer.matches("ack|requeue") && dice.isWithin(10)
+        answer.matches("ack|requeue") && !has(Feature.LARGE_BODY) && dice.isWithin(10)
             ? "http"
             : dice.text("consume", "consume", "consume", "get");
     take(focus, answer, by, batch * dice.number(1, 5), dice.number(200, 200, 1_200));

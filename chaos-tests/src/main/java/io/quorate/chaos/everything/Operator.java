@@ -58,7 +58,7 @@ record Operator(String vhost) {
     String policy =
         (action.target().startsWith(Action.OPERATOR) ? "operator-policies/" : "policies/") + name;
     switch (action.verb()) {
-      case ADD_VHOST -> addVhost(node);
+      case ADD_VHOST -> addVhost(node, action);
       case DELETE_VHOST -> {
         String user = action.has("user") ? action.text("user") : GUEST;
         if (!user.equals(GUEST)) {
@@ -127,8 +127,14 @@ record Operator(String vhost) {
     }
   }
 
-  private void addVhost(Endpoint node) throws IOException, InterruptedException {
+  private void addVhost(Endpoint node, Action action) throws IOException, InterruptedException {
     call(node, "PUT vhosts/" + vhost, Map.of());
+    if (action.has("maxBody")) {
+      call(
+          node,
+          "PUT vhost-limits/" + vhost + "/max-message-bytes",
+          Map.of("value", action.number("maxBody")));
+    }
     permit(node, GUEST, ".*");
   }
 
@@ -263,7 +269,7 @@ record Operator(String vhost) {
   /** A restore would declare its target with the limits of the old queue. */
   private void salvage(Action action, Endpoint node) throws IOException, InterruptedException {
     if (action.has("ofDeletedVhost")) {
-      addVhost(node);
+      addVhost(node, action);
     }
     String to = Salvage.queueFor(action.target());
     String type = action.text("type").equals("stream") ? "stream" : "classic";

@@ -4,12 +4,15 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import io.quorate.chaos.everything.journal.Action;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
@@ -21,6 +24,11 @@ final class Publishing {
 
   /** A body begins with the number of its message, filled up with spaces to this length. */
   static final int NUMBER_BYTES = 8;
+
+  /** Less than the beginning that a message has of its large body. */
+  static final int MAX_SMALL_BYTES = 4_000;
+
+  static final int LARGE_BYTES = (16 << 20) + 12_345;
 
   private final NavigableSet<Integer> open = new TreeSet<>();
   private final Set<Integer> confirmed = new TreeSet<>();
@@ -43,8 +51,21 @@ final class Publishing {
     return Integer.parseInt(body.trim());
   }
 
+  /** A large body with any wrong byte gets a number that was never published. */
   static int numberOf(byte[] body) {
-    return numberOf(new String(body, StandardCharsets.UTF_8));
+    if (body.length <= MAX_SMALL_BYTES) {
+      return numberOf(new String(body, StandardCharsets.UTF_8));
+    }
+    int number = numberOf(new String(body, 0, NUMBER_BYTES, StandardCharsets.UTF_8));
+    return Arrays.equals(body, body(number, LARGE_BYTES)) ? number : Integer.MAX_VALUE;
+  }
+
+  private static byte[] body(int number, int bytes) {
+    byte[] body = new byte[bytes];
+    new SplittableRandom(number).nextBytes(body);
+    String start = ("%-" + (bytes == LARGE_BYTES ? NUMBER_BYTES : bytes) + "s").formatted(number);
+    ByteBuffer.wrap(body).put(start.getBytes(StandardCharsets.UTF_8));
+    return body;
   }
 
   void run(Channel channel) throws IOException, InterruptedException, TimeoutException {
@@ -70,14 +91,12 @@ final class Publishing {
 
   private void send(Channel channel) throws IOException {
     for (int i = 0; i < count; i++) {
-      String number = Integer.toString(first + i);
-      String body = number + " ".repeat(action.number("bytes") - number.length());
       channel.basicPublish(
           action.target(),
           action.text("key"),
           true,
           properties(i),
-          body.getBytes(StandardCharsets.UTF_8));
+          body(first + i, action.number("bytes")));
     }
   }
 
