@@ -14,6 +14,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -22,6 +24,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -32,7 +36,27 @@ import java.util.stream.IntStream;
 final class TrainingRun {
 
   private static final int NODES = 3;
-  private static final Duration LIMIT = Duration.ofMinutes(4);
+
+  /** For each step. On a busy machine the whole run takes as long as it needs. */
+  private static final Duration STEP_LIMIT = Duration.ofMinutes(10);
+
+  private static final Semaphore STEPS = new Semaphore(0);
+
+  /** No node fails here, so one that waits for a processor must not count as failed. */
+  private static final Map<String, String> PATIENT =
+      Map.of(
+          "raft.election-timeout-max", "2m",
+          "link.timeout", "1m",
+          "link.write-timeout", "10m",
+          "request.timeout", "10m",
+          "amqp.handshake-timeout", "5m",
+          "amqp.send-timeout", "10m",
+          "stop.timeout", "10m");
+
+  /** What monitoring asks most often. */
+  private static final String API_PATH = "/api/queues/%2F/training-0";
+
+  private static final int REQUESTS_OF_CONNECTION = 20;
 
   /**
    * @param percent of the time
@@ -89,8 +113,9 @@ final class TrainingRun {
     Path directory = Files.createDirectories(Path.of(arguments[0]));
     Path key = Files.writeString(directory.resolve("cluster.pem"), ClusterKey.create());
     QuorateNode.configure(new String[] {"--check-config"}, Map.of(), System.out);
-    List<Configuration> configurations =
-        QuorateBroker.configurations(directory, NODES, Map.of("cluster.key", key.toString()));
+    Map<String, String> settings = new HashMap<>(PATIENT);
+    settings.put("cluster.key", key.toString());
+    List<Configuration> configurations = QuorateBroker.configurations(directory, NODES, settings);
     ExecutorService threads = Executors.newFixedThreadPool(NODES);
     try {
       List<NodeAssembly> nodes =
@@ -103,8 +128,13 @@ final class TrainingRun {
       for (int pass = 0; pass < PASSES; pass++) {
         runWorkloads(threads, nodes, load.dividedBy(PASSES));
       }
-      readPage(nodes.get(0), "/health/ready");
-      readPage(nodes.get(0), "/metrics");
+      readPage(nodes.get(0).httpPort(), "/health/ready", 1);
+      readPage(nodes.get(0).httpPort(), "/metrics", 1);
+      inParallel(
+          threads,
+          nodes.stream()
+              .<Callable<Integer>>map(node -> () -> askApi(node, load.dividedBy(3)))
+              .toList());
       administer(nodes, List.of(arguments).subList(2, arguments.length));
       inParallel(threads, nodes.stream().map(node -> Executors.callable(node::close)).toList());
     } finally {
@@ -137,22 +167,40 @@ final class TrainingRun {
     return confirmed;
   }
 
-  private static void readPage(NodeAssembly node, String path) throws IOException {
-    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.httpPort())) {
-      String request = "GET " + path + " HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n";
-      socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+  private static int askApi(NodeAssembly node, Duration time) throws IOException {
+    long endNanos = System.nanoTime() + time.toNanos();
+    int requests = 0;
+    do {
+      readPage(node.apiPort(), API_PATH, REQUESTS_OF_CONNECTION);
+      requests += REQUESTS_OF_CONNECTION;
+    } while (System.nanoTime() - endNanos < 0);
+    return requests;
+  }
+
+  private static void readPage(int port, String path, int times) throws IOException {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      String login =
+          Base64.getEncoder().encodeToString("guest:guest".getBytes(StandardCharsets.US_ASCII));
+      String start =
+          "GET " + path + " HTTP/1.1\r\nhost: localhost\r\nauthorization: Basic " + login;
+      String requests =
+          (start + "\r\n\r\n").repeat(times - 1) + start + "\r\nconnection: close\r\n\r\n";
+      socket.getOutputStream().write(requests.getBytes(StandardCharsets.US_ASCII));
       socket.getInputStream().transferTo(OutputStream.nullOutputStream());
     }
   }
 
   private static void endWhenOverdue() {
     try {
-      Thread.sleep(LIMIT.toMillis());
+      while (STEPS.tryAcquire(STEP_LIMIT.toSeconds(), TimeUnit.SECONDS)) {
+        // the run goes on
+      }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return;
     }
-    System.err.println("the training run did not end within " + LIMIT.toSeconds() + " s");
+    System.err.println(
+        "a step of the training run did not end within " + STEP_LIMIT.toSeconds() + " s");
     Runtime.getRuntime().halt(1);
   }
 
@@ -162,6 +210,7 @@ final class TrainingRun {
     for (Future<T> result : threads.invokeAll(tasks)) {
       results.add(result.get());
     }
+    STEPS.release();
     return results;
   }
 
