@@ -99,7 +99,7 @@ final class PublisherLink extends Link {
     this.publishing = new Publishing(session.connection(), session.channel(), true);
     this.target = new PublishTarget(this, publishing);
     this.maxCredit = context.settings().get(AmqpSettings.LINK_CREDIT);
-    this.maxMessageBytes = context.settings().size(AmqpSettings.MAX_MESSAGE);
+    this.maxMessageBytes = session.connection().maxBodyBytes();
     this.maxInlineBytes = AmqpSettings.maxInlineBytes(context.settings());
     this.maxSectionBytes = context.settings().size(AmqpSettings.FRAME_MAX);
     this.incoming = new IncomingMessage(session.connection(), maxMessageBytes, maxSectionBytes);

@@ -18,7 +18,7 @@ public final class RemoteTrash {
   public static CompletableFuture<Void> keep(
       Context context, BridgeSpec.Key bridge, List<Parcel> parcels) {
     List<Message> messages = parcels.stream().map(RemoteTrash::asInSource).toList();
-    Runnable release = context.broker().largeBodies().hold(messages);
+    Runnable release = context.broker().holdBodies(messages);
     return context
         .broker()
         .trash()

@@ -288,6 +288,42 @@ class LargeBodiesTest extends ThreeNodeFixture {
   }
 
   @Test
+  void aMoveIntoAStreamIsRefusedByName() throws Exception {
+    declare("archive", STREAM, List.of());
+    declare("unarchived", null, List.of());
+    publishLarge("", "unarchived");
+
+    assertThat(
+            api.send(
+                    "POST",
+                    "quorate/v1/queues/%2F/unarchived/messages/move",
+                    "{'to': 'archive', 'all': true}")
+                .body())
+        .contains("too large for stream");
+    assertGetsLarge("unarchived");
+  }
+
+  @Test
+  void theLimitOfAVirtualHostReplacesTheSetting() throws Exception {
+    String limit = "vhost-limits/%2F/max-message-bytes";
+    declare("limited", null, List.of());
+    assertThat(api.send("PUT", limit, "{'value': 1000}").body())
+        .contains("expected 16777216 to 536870912");
+    api.succeed("PUT", limit, "{'value': 16777300}");
+    try {
+      Channel own = confirming();
+      assertThatThrownBy(
+              () -> {
+                own.basicPublish("", "limited", null, LARGE);
+                own.waitForConfirms(60_000);
+              })
+          .hasMessageContaining("16777300");
+    } finally {
+      api.succeed("DELETE", limit, "");
+    }
+  }
+
+  @Test
   void limitsOfBytesCountTheWholeBody() throws Exception {
     declare("bounded", Map.of("x-max-length-bytes", 1 << 20), List.of());
     publishLarge("", "bounded");

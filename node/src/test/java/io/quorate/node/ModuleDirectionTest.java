@@ -351,11 +351,12 @@ class ModuleDirectionTest {
                       "Consumers",
                       // This refuses a large body while a replica would not know its parts.
                       "ClusterBodies",
+                      // This lets a migration begin where the catalog would refuse its limit.
+                      "SizeLimit",
                       // This withholds a message only if the trash can take it.
                       "QueueTransformation",
                       // These store a message of MQTT with added headers only if all nodes read it.
-                      "DeadLetterForwarder",
-                      "SavedLetters",
+                      "OutgoingLetter",
                       "Intake",
                       // This keeps deleted definitions only if all replicas of the catalog would.
                       "TrashLabels",

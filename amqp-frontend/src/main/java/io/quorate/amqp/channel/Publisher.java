@@ -9,7 +9,6 @@ import io.quorate.amqp.protocol.method.BasicAck;
 import io.quorate.amqp.protocol.method.BasicNack;
 import io.quorate.amqp.protocol.method.BasicPublish;
 import io.quorate.amqp.protocol.method.BasicReturn;
-import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.frontend.core.Refusals;
 import io.quorate.frontend.core.connection.FrontendContext;
 import io.quorate.frontend.core.connection.InboundFlowControl;
@@ -81,7 +80,7 @@ final class Publisher {
     this.transaction = transaction;
     this.replyQueue = directReplyTo::queueName;
     this.assembler = new ContentAssembler(flowControl::addUnfinishedBytes);
-    this.maxBodyBytes = context.settings().size(AmqpSettings.MAX_MESSAGE);
+    this.maxBodyBytes = connection.maxBodyBytes();
   }
 
   // ---- frames

@@ -1,5 +1,6 @@
 package io.quorate.frontend.core;
 
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.message.LargeBodies;
 import io.quorate.raftqueue.settings.Setting;
 import io.quorate.raftqueue.settings.SettingGroup;
@@ -8,6 +9,7 @@ import io.quorate.raftqueue.settings.ValueTypes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Settings of the AMQP frontend. */
 public final class AmqpSettings {
@@ -112,7 +114,8 @@ public final class AmqpSettings {
           ValueTypes.bytes(KIB, LargeBodies.MAX_BYTES),
           "16MiB",
           "Maximum size of a message body. A larger message closes its channel with 406 "
-              + "(PRECONDITION_FAILED). Only AMQP 0-9-1 and 1.0 publish bodies above 16 MiB.");
+              + "(PRECONDITION_FAILED). Only AMQP 0-9-1 and 1.0 publish bodies above 16 MiB. "
+              + "From 16MiB on, the limit max-message-bytes of a virtual host replaces it.");
 
   public static final Setting<Long> UNCONFIRMED_BYTES =
       GROUP.declare(
@@ -267,6 +270,18 @@ public final class AmqpSettings {
               + "the wait.");
 
   private AmqpSettings() {}
+
+  /**
+   * The largest body in a virtual host. Its limit replaces {@link #MAX_MESSAGE}, unless the
+   * operator has lowered that to save memory.
+   */
+  public static int maxBodyBytes(SettingValues settings, @Nullable VhostDefinition vhost) {
+    long ofNode = settings.size(MAX_MESSAGE);
+    return (int)
+        (vhost == null || ofNode < MAX_MESSAGE_BYTES
+            ? ofNode
+            : vhost.limits().getOrDefault(VhostDefinition.MAX_MESSAGE_BYTES, ofNode));
+  }
 
   /** {@link #MAX_MESSAGE} for whatever holds a body in memory as a whole. */
   public static int maxInlineBytes(SettingValues settings) {

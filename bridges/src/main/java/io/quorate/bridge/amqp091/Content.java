@@ -183,7 +183,7 @@ final class Content implements Socket.Reader {
     if (large != null) {
       parcel.setBodyDigest(large.digest());
       // The body of an open upload would pass for one that its quota has counted.
-      memory.holdBody(parcel, context.broker().largeBodies().hold(List.of(parcel.message())));
+      memory.holdBody(parcel, context.broker().holdBodies(List.of(parcel.message())));
     }
     dropBody();
     return parcel;

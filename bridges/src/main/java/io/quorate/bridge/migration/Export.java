@@ -8,6 +8,7 @@ import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.RabbitMqPolicies;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -30,6 +31,7 @@ record Export(JsonNode file, Map<String, Topology> all) {
 
   static final String OPERATOR_POLICY = "operator_policy";
 
+  private static final String VHOST_LIMITS = "vhost-limits";
   private static final String DEFAULT_TYPE = "default_queue_type";
 
   Topology.@Nullable Queue queue(QueueName name) {
@@ -108,6 +110,31 @@ record Export(JsonNode file, Map<String, Topology> all) {
       names.add("vhost '" + vhost.path("name").asText() + "'");
     }
     return names;
+  }
+
+  /**
+   * An import replaces all limits of a virtual host, so they stay only if they are in the file.
+   *
+   * @param here the virtual host in this cluster, if it exists
+   */
+  void addLimit(String vhost, @Nullable VhostDefinition here, String limit, long value) {
+    for (JsonNode item : parameters(VHOST_LIMITS)) {
+      if (item.path("vhost").asText().equals(vhost)) {
+        ((ObjectNode) item).set("value", table(item.path("value")).put(limit, value));
+        return;
+      }
+    }
+    ObjectNode limits =
+        file.withArrayProperty("parameters")
+            .addObject()
+            .put("vhost", vhost)
+            .put("component", VHOST_LIMITS)
+            .put("name", "limits")
+            .putObject("value");
+    if (here != null) {
+      here.limits().forEach(limits::put);
+    }
+    limits.put(limit, value);
   }
 
   /**

@@ -299,7 +299,8 @@ final class LedQueue {
       QueueStats held = Objects.requireNonNullElse(beforeFinish, QueueStats.EMPTY);
       limits.widen(
           queue,
-          Limits.needed(
+          limits.needed(
+              queue.vhost(),
               settings,
               Math.max(largestBacklog, pullsReserve() ? 1 : 0),
               held.messages(),

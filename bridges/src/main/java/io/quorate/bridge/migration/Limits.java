@@ -6,6 +6,8 @@ import io.quorate.raftqueue.api.catalog.ExtraRoom;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.QueueSettings;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
+import io.quorate.raftqueue.api.message.LargeBodies;
 import io.quorate.raftqueue.api.stats.QueueStats;
 import java.io.IOException;
 import java.util.List;
@@ -14,9 +16,6 @@ import java.util.function.UnaryOperator;
 
 /** Gives queues {@link ExtraRoom} for the time of a migration, and takes it back afterwards. */
 record Limits(QuorateSide quorate) {
-
-  /** RabbitMQ's queue can exceed its limit by its last message, and by unacknowledged ones. */
-  private static final long EXCESS_BYTES = 16 << 20;
 
   private static final int REPLY_SECONDS = 10;
 
@@ -33,7 +32,7 @@ record Limits(QuorateSide quorate) {
    * @param held the messages here if all of the backlog has to fit; otherwise 0, so that publishers
    *     that are faster than the consumers still meet a limit
    */
-  static ExtraRoom needed(QueueSettings own, long backlog, long held, long heldBytes) {
+  ExtraRoom needed(String vhost, QueueSettings own, long backlog, long held, long heldBytes) {
     if (backlog == 0) {
       return ExtraRoom.NONE;
     }
@@ -42,7 +41,16 @@ record Limits(QuorateSide quorate) {
         own.maxLength() == QueueSettings.UNLIMITED ? 0 : messages,
         own.maxBytes() == QueueSettings.UNLIMITED
             ? 0
-            : ExtraRoom.add(Math.max(own.maxBytes(), heldBytes), EXCESS_BYTES));
+            : ExtraRoom.add(Math.max(own.maxBytes(), heldBytes), largestBody(vhost)));
+  }
+
+  /** RabbitMQ's queue can exceed its limit by its last message. */
+  private long largestBody(String vhost) {
+    VhostDefinition host = quorate.broker().catalog().vhost(vhost);
+    long usual = LargeBodies.MAX_INLINE_BYTES;
+    return host == null
+        ? usual
+        : host.limits().getOrDefault(VhostDefinition.MAX_MESSAGE_BYTES, usual);
   }
 
   void widen(QueueDefinition queue, ExtraRoom needed) throws IOException {

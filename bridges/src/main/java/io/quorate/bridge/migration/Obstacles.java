@@ -7,7 +7,6 @@ import io.quorate.raftqueue.api.admin.Bridges;
 import io.quorate.raftqueue.api.catalog.BindingDefinition;
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
 import io.quorate.raftqueue.api.catalog.InternalQueues;
-import io.quorate.raftqueue.api.message.LargeBodies;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -369,17 +368,6 @@ final class Obstacles {
 
   static String name(String kind, String vhost, String name) {
     return "%s '%s' in vhost '%s'".formatted(kind, name, vhost);
-  }
-
-  /** RabbitMQ's API does not show its limit. */
-  void warnOfMessageSize(int maxBytes, boolean isVersion4) {
-    if (maxBytes < LargeBodies.MAX_BYTES) {
-      warnings.add(
-          ("messages of any size come over, but clients can publish at most %d bytes to Quorate."
-                  + " If they need more, set amqp.max-message-bytes on each node to RabbitMQ's"
-                  + " max_message_size, which is %d MiB by default")
-              .formatted(maxBytes, isVersion4 ? 16 : 128));
-    }
   }
 
   void refuse(List<String> names, String text) {

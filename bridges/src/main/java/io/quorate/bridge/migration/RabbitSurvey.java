@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.Connection;
 import io.quorate.bridge.Context;
 import io.quorate.bridge.net.BridgeUri;
-import io.quorate.frontend.core.AmqpSettings;
 import io.quorate.raftqueue.api.Broker;
 import io.quorate.raftqueue.api.admin.Migrations;
 import io.quorate.raftqueue.api.admin.Migrations.Force;
@@ -122,9 +121,8 @@ record RabbitSurvey(
     settings.compare(
         export, leftovers.ownPolicies(), migration.terms().isVersion4(), clients.uses());
     settings.addTo(obstacles);
-    obstacles.warnOfMessageSize(
-        requests.context().get().frontend().settings().size(AmqpSettings.MAX_MESSAGE),
-        migration.terms().isVersion4());
+    Context context = requests.context().get();
+    SizeLimit.of(context, migration).takeOver(context, export, obstacles);
     if (RetryCounts.ofRabbitMq(overview.path("rabbitmq_version").asText())
         == RetryCounts.FAILURES) {
       obstacles.warn(

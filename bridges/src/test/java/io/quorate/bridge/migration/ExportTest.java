@@ -3,6 +3,7 @@ package io.quorate.bridge.migration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.raftqueue.api.catalog.ExchangeDefinition;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +35,24 @@ class ExportTest {
                     + "'operator_policy','value':[['apply-to','%1$s'],['definition',[['%2$s',1]]]]}]}")
                 .formatted(target, key));
     assertThat(export.file().findValuesAsText("apply-to")).containsExactly(expected, expected);
+  }
+
+  @Test
+  void anAddedLimitKeepsThoseOfRabbitMqOrElseThoseOfThisCluster() throws IOException {
+    Export export =
+        adapted(
+            "{'parameters':[{'vhost':'a','component':'vhost-limits','value':[['max-queues',1]]}]}");
+
+    for (String name : List.of("a", "b")) {
+      export.addLimit(
+          name, new VhostDefinition(name, Map.of("max-bytes", 2L)), "max-message-bytes", 3);
+    }
+
+    assertThat(export.file().findValues("value"))
+        .map(Object::toString)
+        .containsExactly(
+            "{\"max-queues\":1,\"max-message-bytes\":3}",
+            "{\"max-bytes\":2,\"max-message-bytes\":3}");
   }
 
   @Test

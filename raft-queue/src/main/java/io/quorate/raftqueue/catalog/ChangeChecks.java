@@ -11,6 +11,7 @@ import io.quorate.raftqueue.api.catalog.DefinitionName;
 import io.quorate.raftqueue.api.catalog.QueueDefinition;
 import io.quorate.raftqueue.api.catalog.QueueRole;
 import io.quorate.raftqueue.api.catalog.RetryCounts;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.cluster.Release;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import io.quorate.raftqueue.catalog.routing.TableValues;
@@ -163,19 +164,26 @@ final class ChangeChecks {
   private CatalogOperation encodeSupported(CatalogChange change) {
     RequestCheck.require(change, transformationProblem);
     requireNoHiddenExchange(change);
-    if (change instanceof CatalogChange.PutVhost c
-        && c.vhost().retryCounts() != RetryCounts.ALL
-        && catalog.membership().level() < Release.LEVEL_5) {
-      throw QueueArguments.needsUpgrade("retry-counts=" + c.vhost().retryCounts().label())
-          .toException();
-    }
-    if (change instanceof CatalogChange.ChangeQueue c) {
+    if (change instanceof CatalogChange.PutVhost c) {
+      requireSupported(c.vhost());
+    } else if (change instanceof CatalogChange.ChangeQueue c) {
       requireSupported(c);
     } else if (change instanceof CatalogChange.HoldQueue
         && catalog.membership().level() < Release.LEVEL_5) {
       throw QueueArguments.needsUpgrade("backup release").toException();
     }
     return requireFit(CatalogCodec.encode(change));
+  }
+
+  private void requireSupported(VhostDefinition vhost) {
+    if (catalog.membership().level() >= Release.LEVEL_5) {
+      return;
+    } else if (vhost.retryCounts() != RetryCounts.ALL) {
+      throw QueueArguments.needsUpgrade("retry-counts=" + vhost.retryCounts().label())
+          .toException();
+    } else if (vhost.limits().containsKey(VhostDefinition.MAX_MESSAGE_BYTES)) {
+      throw QueueArguments.needsUpgrade(VhostDefinition.MAX_MESSAGE_BYTES).toException();
+    }
   }
 
   private void requireSupported(CatalogChange.ChangeQueue change) {

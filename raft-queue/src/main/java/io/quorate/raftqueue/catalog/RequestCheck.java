@@ -6,6 +6,7 @@ import io.quorate.raftqueue.api.catalog.PolicyDefinition;
 import io.quorate.raftqueue.api.catalog.UserDefinition;
 import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
+import io.quorate.raftqueue.api.message.LargeBodies;
 import io.quorate.raftqueue.api.rights.Permissions;
 import io.quorate.raftqueue.catalog.CommandResult.Refused;
 import io.quorate.raftqueue.catalog.routing.Forward;
@@ -75,6 +76,12 @@ public final class RequestCheck {
   }
 
   private static @Nullable Refused checkVhost(VhostDefinition vhost) {
+    Long body = vhost.limits().get(VhostDefinition.MAX_MESSAGE_BYTES);
+    if (body != null && (body < LargeBodies.MAX_INLINE_BYTES || body > LargeBodies.MAX_BYTES)) {
+      return Refusals.precondition(
+          "invalid limit max-message-bytes of vhost '%s': expected %d to %d, got %d"
+              .formatted(vhost.name(), LargeBodies.MAX_INLINE_BYTES, LargeBodies.MAX_BYTES, body));
+    }
     String type = vhost.defaultQueueType();
     return type == null || QueueArguments.isDefaultType(type)
         ? checkLimits("vhost", vhost.name(), vhost.limits(), VhostDefinition.LIMITS)

@@ -415,7 +415,7 @@ class RefusalTextTest {
     done(new DeclareQueue("v", "q", true, false, false, null, 0, Map.of()));
     refusedAtOnce(
         new PutVhost(new VhostDefinition("v", Map.of("max-users", 1L))),
-        "invalid limit of vhost 'v': expected one of [max-bytes, max-connections, max-queues] with a number"
+        "invalid limit of vhost 'v': expected one of [max-bytes, max-connections, max-message-bytes, max-queues] with a number"
             + " from 0 on, got max-users=1");
     Permissions invalid =
         new Permissions(NamePattern.of("("), NamePattern.ALL, NamePattern.ALL, Map.of());

@@ -91,6 +91,12 @@ public final class ClientEndpoint {
       return endpoint().queues;
     }
 
+    /** See {@link AmqpSettings#maxBodyBytes}. */
+    default int maxBodyBytes() {
+      return AmqpSettings.maxBodyBytes(
+          context().settings(), context().broker().catalog().vhost(owner().vhost()));
+    }
+
     default ConnectionUser owner() {
       return endpoint().owner;
     }

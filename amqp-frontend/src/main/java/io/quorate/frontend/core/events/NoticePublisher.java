@@ -14,6 +14,7 @@ import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.api.stats.Client;
 import io.quorate.raftqueue.settings.SettingValues;
 import io.quorate.raftqueue.thread.DaemonThreads;
+import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Semaphore;
@@ -71,7 +72,15 @@ final class NoticePublisher implements AutoCloseable {
   void add(String vhost, Purpose purpose, Supplier<@Nullable Message> make) {
     Message message = room.availablePermits() > 0 ? make.get() : null;
     if (message != null && room.tryAcquire(units(message))) {
-      thread.execute(() -> publish(vhost, purpose, message));
+      Runnable release = broker.holdBodies(List.of(message));
+      thread.execute(
+          () -> {
+            try {
+              publish(vhost, purpose, message);
+            } finally {
+              release.run();
+            }
+          });
     } else {
       dropped.increment();
     }

@@ -124,7 +124,7 @@ public final class Intake {
     this.maxBodyBytes =
         purpose.has(Rule.IGNORES_MAX_SIZE)
             ? LargeBodies.MAX_BYTES
-            : settings.size(AmqpSettings.MAX_MESSAGE);
+            : AmqpSettings.maxBodyBytes(settings, broker.catalog().vhost(vhost));
   }
 
   /** Counts and records for the client of this intake. */
@@ -217,6 +217,7 @@ public final class Intake {
    */
   public Admitted asStored(Sender sender, Message stored, String queue) {
     QueueRef target = target(sender.access(), queue).ref();
+    requireTakers(stored, List.of(target));
     BasicProperties properties = BasicFormat.properties(BasicFormat.convert(stored));
     Map<String, @Nullable Object> headers =
         Objects.requireNonNullElse(properties.headers(), Map.of());
@@ -270,16 +271,18 @@ public final class Intake {
 
   /** The sender may let go of a large body before the broker has answered. */
   private Runnable holdBodies(List<Admitted> messages) {
-    return messages.stream().anyMatch(one -> one.message().hasLargeBody())
-        ? broker.largeBodies().hold(messages.stream().map(Admitted::message).toList())
-        : () -> {};
+    return broker.holdBodies(messages.stream().map(Admitted::message).toList());
+  }
+
+  private void requireTakers(Message message, List<QueueRef> queues) {
+    if (message.hasLargeBody()) {
+      broker.largeBodies().requireTakers(MessageSize.body(message), queues);
+    }
   }
 
   private Admitted asPublished(
       Message message, PublishedMessage published, @Nullable Source source, List<QueueRef> queues) {
-    if (message.hasLargeBody()) {
-      broker.largeBodies().requireTakers(MessageSize.body(message), queues);
-    }
+    requireTakers(message, queues);
     PublishOptions options = router.options(published);
     Message stored = published.toStored(options).toBuilder().setMark(message.getMark()).build();
     if (message.getFormat() != Message.Format.AMQP_0_9_1) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A real RabbitMQ has a body that no client could publish to a Quorate with default settings. */
+/** A real RabbitMQ has a body above the default limit of Quorate, which takes over its limit. */
 @Tag("migration")
 class MigrationLargeBodyIT {
   private static final Duration LIMIT = Duration.ofSeconds(90);
@@ -53,11 +53,18 @@ class MigrationLargeBodyIT {
       String request =
           "{'url':'%s','amqp_url':'amqp://127.0.0.1:%d'".formatted(source.api(), source.amqpPort);
       assertThat(quorate.call("PUT", "migration", request + ",'plan':true}").toString())
-          .contains("at most 16777216 bytes", "amqp.max-message-bytes");
+          .contains("sets the limit max-message-bytes to " + (64 << 20))
+          .doesNotContain("assumed");
       quorate.call("PUT", "migration", request + "}");
 
       assertThat(Arrays.equals(receiveWithoutAck(quorate, quorate), large)).isTrue();
       assertThat(Arrays.equals(receiveWithoutAck(rabbit, quorate), large)).isTrue();
+      try (Connection connection = quorate.connect(VHOST)) {
+        Channel channel = connection.createChannel();
+        channel.confirmSelect();
+        channel.basicPublish("", QUEUE, MessageProperties.PERSISTENT_BASIC, large);
+        assertThat(channel.waitForConfirms(LIMIT.toMillis())).isTrue();
+      }
       ClusterExtension.assertClean(cluster, "MigrationLargeBodyIT");
     }
   }

@@ -15,6 +15,7 @@ import io.quorate.raftqueue.api.login.LoginRequest;
 import io.quorate.raftqueue.api.memory.MemoryBudget;
 import io.quorate.raftqueue.api.memory.PublisherBudget;
 import io.quorate.raftqueue.api.memory.VhostBytes;
+import io.quorate.raftqueue.api.message.BodyDownload;
 import io.quorate.raftqueue.api.message.Commit;
 import io.quorate.raftqueue.api.message.Completion;
 import io.quorate.raftqueue.api.message.ConsumerHandle;
@@ -383,6 +384,16 @@ public interface Broker {
   default LargeBodies largeBodies() {
     throw new RefusedException(
         RefusedException.Reason.COMMAND_INVALID, "this broker has no large bodies");
+  }
+
+  /** Keeps the large bodies of messages from being freed until the result is run. */
+  default Runnable holdBodies(List<Message> messages) {
+    List<BodyDownload> held =
+        messages.stream()
+            .filter(Message::hasLargeBody)
+            .map(message -> largeBodies().download(message.getLargeBody()))
+            .toList();
+    return () -> held.forEach(BodyDownload::close);
   }
 
   // ---- flow control

@@ -62,7 +62,8 @@ public final class VhostCommand extends CommandGroup {
     @Option(
         names = "--limit",
         paramLabel = "NAME=NUMBER",
-        description = "max-queues, max-connections or max-bytes; -1 removes the limit.")
+        description =
+            "max-queues, max-connections, max-bytes or max-message-bytes; -1 removes the limit.")
     private @Nullable Map<String, Long> limits;
 
     @Option(names = "--description", paramLabel = "TEXT", description = "For users.")

@@ -7,8 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A virtual host.
  *
- * @param limits {@link #MAX_CONNECTIONS}, {@link #MAX_QUEUES} and {@link #MAX_BYTES}; none without
- *     an entry
+ * @param limits by the names in {@link #LIMITS}; none without an entry
  * @param description for users; can be empty
  * @param tags for users
  * @param defaultQueueType {@code classic} or {@code quorum}: the type of new durable queues that
@@ -42,8 +41,12 @@ public record VhostDefinition(
   /** The quota for the messages of all its queues and streams; from level 2 on. */
   public static final String MAX_BYTES = "max-bytes";
 
+  /** The largest body, in place of the setting of the nodes; from level 5 on. */
+  public static final String MAX_MESSAGE_BYTES = "max-message-bytes";
+
   /** The names of all limits, sorted. */
-  public static final List<String> LIMITS = List.of(MAX_BYTES, MAX_CONNECTIONS, MAX_QUEUES);
+  public static final List<String> LIMITS =
+      List.of(MAX_BYTES, MAX_CONNECTIONS, MAX_MESSAGE_BYTES, MAX_QUEUES);
 
   /** The revision of a virtual host that must not exist. */
   public static final long NEW = 0;

@@ -47,16 +47,6 @@ public interface LargeBodies {
   /** Keeps a body from being freed until the result is closed. It reads nothing yet. */
   BodyDownload download(LargeBody body);
 
-  /** Keeps the large bodies of messages from being freed until the result is run. */
-  default Runnable hold(List<Message> messages) {
-    List<BodyDownload> held =
-        messages.stream()
-            .filter(Message::hasLargeBody)
-            .map(message -> download(message.getLargeBody()))
-            .toList();
-    return () -> held.forEach(BodyDownload::close);
-  }
-
   /**
    * The refusal of a large body by something that takes only inline ones.
    *
