@@ -50,6 +50,7 @@ install_tools() {
   need promtool prometheus
   need check_rabbitmq_overview nagios-plugins-rabbitmq
   [ -e /usr/include/dlfcn.h ] || missing+=(libc6-dev)
+  [ -e /usr/include/openssl/ssl.h ] || missing+=(libssl-dev)
   for module in pika kombu celery requests stomp; do
     /usr/bin/python3 -c "import $module" 2>/dev/null || missing+=("python3-$module")
   done
