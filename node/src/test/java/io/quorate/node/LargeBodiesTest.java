@@ -12,6 +12,7 @@ import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.catalog.QueueRef;
 import io.quorate.raftqueue.api.message.Outcome;
 import io.quorate.raftqueue.api.message.PublishOptions;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -309,7 +310,7 @@ class LargeBodiesTest extends ThreeNodeFixture {
     declare("limited", null, List.of());
     assertThat(api.send("PUT", limit, "{'value': 1000}").body())
         .contains("expected 16777216 to 536870912");
-    api.succeed("PUT", limit, "{'value': 16777300}");
+    quorate.succeed("vhost set / --limit max-message-bytes=16385KiB");
     try {
       Channel own = confirming();
       assertThatThrownBy(
@@ -317,10 +318,23 @@ class LargeBodiesTest extends ThreeNodeFixture {
                 own.basicPublish("", "limited", null, LARGE);
                 own.waitForConfirms(60_000);
               })
-          .hasMessageContaining("16777300");
+          .hasMessageContaining("max size 16778240, the limit max-message-bytes of vhost '/'");
     } finally {
       api.succeed("DELETE", limit, "");
     }
+  }
+
+  @Test
+  void aPublishOfTheAdministrationNamesItsOwnLimit() throws Exception {
+    Path file = Files.write(backup.resolve("body"), new byte[2 << 20]);
+    String request =
+        "{'routing_key': 'any', 'properties': {}, 'payload_encoding': 'string', 'payload': '%s'}"
+            .formatted("x".repeat(LARGE.length));
+
+    assertThat(quorate.fail("message publish any --file " + file))
+        .contains("at most 1048576 bytes (admin.request-bytes)");
+    assertThat(api.send("POST", "exchanges/%2F/amq.default/publish", request).body())
+        .contains("unlike one by AMQP");
   }
 
   @Test
@@ -354,8 +368,13 @@ class LargeBodiesTest extends ThreeNodeFixture {
                     "queues/%2F/waiting/get",
                     "{'count': 1, 'ackmode': 'ack_requeue_false', 'encoding': 'auto'}")
                 .body())
-        .contains("too large");
-
+        .contains("too large", "position 1");
+    assertThat(quorate.succeed("queue peek waiting"))
+        .contains("more bytes; only a consumer gets them");
+    NodeFixture.awaitAsserted(
+        () ->
+            assertThat(nodes.node(1).broker().stats(ref("waiting")).join().details().bytes())
+                .isBetween((long) LARGE.length, LARGE.length + 2L));
     assertGetsLarge("waiting");
   }
 }

@@ -105,7 +105,8 @@ final class Publisher {
           0,
           () -> {
             requireNotImmediate(publish);
-            throw Refusals.messageTooLarge(header.bodySize(), maxBodyBytes);
+            throw Refusals.messageTooLarge(
+                header.bodySize(), maxBodyBytes, connection.vhostDefinition());
           });
     } else if (header.bodySize() > LargeBodies.MAX_INLINE_BYTES) {
       PublishedMessage message =

@@ -4,6 +4,7 @@ import static io.quorate.raftqueue.api.failure.RefusedException.Reason.CONNECTIO
 import static io.quorate.raftqueue.api.failure.RefusedException.Reason.NOT_ALLOWED;
 import static io.quorate.raftqueue.api.failure.RefusedException.Reason.PRECONDITION_FAILED;
 
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.failure.RefusedException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,19 @@ public final class Refusals {
   public static RefusedException messageTooLarge(long size, long max) {
     return refusal(
         PRECONDITION_FAILED, "message size %d is larger than configured max size %d", size, max);
+  }
+
+  /** Names the limit of a virtual host, because no setting of the node would lift it. */
+  public static RefusedException messageTooLarge(
+      long size, long max, @Nullable VhostDefinition in) {
+    RefusedException plain = messageTooLarge(size, max);
+    return in == null || in.limits().getOrDefault(VhostDefinition.MAX_MESSAGE_BYTES, 0L) != max
+        ? plain
+        : refusal(
+            PRECONDITION_FAILED,
+            "%s, the limit max-message-bytes of vhost '%s'",
+            String.valueOf(plain.getMessage()),
+            in.name());
   }
 
   public static RefusedException noVhost(String vhost) {

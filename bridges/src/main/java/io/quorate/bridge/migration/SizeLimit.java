@@ -68,7 +68,7 @@ record SizeLimit(long bytes, @Nullable String whyAssumed) {
       obstacles.warn(
           List.of("max_message_size"),
           ("%s, so its default of %d bytes is assumed. If it is higher, run: quorate vhost set NAME"
-                  + " --limit max-message-bytes=BYTES")
+                  + " --limit max-message-bytes=SIZE")
               .formatted(whyAssumed, bytes));
     }
   }

@@ -18,7 +18,7 @@ final class ConfigurationPage {
       With an unknown setting or an invalid value, the node does not start: it prints the expected values and exits with code 2.
       An environment variable that begins with `QUORATE_` counts as an unknown setting only if its name is close to the name of a setting. Other such variables have no effect, and the node warns of one that begins or ends with the same word as a setting does.
 
-      Write sizes as `65536`, `512KiB`, `64MiB` or `1GiB`, and times as `300ms`, `10s` or `5m`. A changed setting takes effect when the node restarts, and [some also without a restart](../operations/operations.md#change-a-setting).
+      Write sizes as `65536`, `512KiB`, `64MiB` or `1GiB`, and times as `300ms`, `10s` or `5m`. `MB` and `M` mean `MiB`, and so on. A changed setting takes effect when the node restarts, and [some also without a restart](../operations/operations.md#change-a-setting).
       `quorate-node --help-config` prints this reference, and the [glossary](glossary.md) explains words such as *shard*.
 
       ## The settings that most clusters need

@@ -1,5 +1,7 @@
 package io.quorate.raftqueue.shard;
 
+import io.quorate.raftqueue.queue.storage.MessageStore;
+import io.quorate.raftqueue.api.message.LargeBodies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -33,6 +35,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LargeBodyStateTest {
   private static final Session SESSION = Session.newBuilder().setNode(1).setIncarnation(1).build();
   private static final int BODY_BYTES = 20 << 20;
+  private static final ByteString BEGINNING = ByteString.copyFrom(new byte[LargeBodies.BEGINNING_BYTES]);
+  private static final long OVERHEAD_BYTES = MessageStore.size(Message.getDefaultInstance());
 
   private final ShardState applied = new ShardState();
   private ShardState restored = new ShardState();
@@ -114,7 +118,7 @@ class LargeBodyStateTest {
                   .setEnqueue(
                       Enqueue.newBuilder()
                           .addQueueIds(1)
-                          .setMessage(Message.newBuilder().setLargeBody(body))));
+                          .setMessage(Message.newBuilder().setBody(BEGINNING).setLargeBody(body))));
           messages++;
         }
         default -> restart();
@@ -125,8 +129,7 @@ class LargeBodyStateTest {
           .isEqualTo(applied.store().bodyReferences().present());
       assertThat(restored.messageCount()).isEqualTo(messages);
       assertThat(restored.queue(1).messages().bodyBytes()).isEqualTo((long) messages * BODY_BYTES);
-      assertThat(restored.queue(1).messages().storedBytes())
-          .isEqualTo((long) messages * BODY_BYTES);
+      assertThat(restored.queue(1).messages().storedBytes()).isEqualTo(messages * (BODY_BYTES + OVERHEAD_BYTES));
     }
   }
 

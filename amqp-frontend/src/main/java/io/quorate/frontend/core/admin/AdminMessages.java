@@ -102,6 +102,11 @@ public final class AdminMessages implements Messages {
         vhost,
         sender -> {
           sender.access().publish(exchange);
+          int ofAmqp = AmqpSettings.maxBodyBytes(settings, broker.catalog().vhost(vhost));
+          if (body.size() > maxBodyBytes && body.size() <= ofAmqp) {
+            throw LargeBodies.tooLargeFor(
+                "a publish of the administration, unlike one by AMQP", body.size());
+          }
           Message message = message(exchange, routingKey, properties, body);
           Intake intake = intake(user, vhost, Purpose.PUBLISH);
           Admitted known = intake.route(sender, message, null, false);
@@ -304,7 +309,9 @@ public final class AdminMessages implements Messages {
                 boolean isNew = got.positions.add(delivery.getPosition());
                 if (delivery.getMessage().hasLargeBody()) {
                   throw LargeBodies.tooLargeFor(
-                      "a get of the administration", MessageSize.body(delivery.getMessage()));
+                      "a get of the administration (position %d; consume or move that message)"
+                          .formatted(delivery.getPosition()),
+                      MessageSize.body(delivery.getMessage()));
                 }
                 // Going on would show the messages twice.
                 if (!isNew) {

@@ -13,6 +13,7 @@ import io.quorate.frontend.wire.OctetText;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientChannel;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConnection;
 import io.quorate.raftqueue.api.admin.ClientConnections.ClientConsumer;
+import io.quorate.raftqueue.api.catalog.VhostDefinition;
 import io.quorate.raftqueue.api.rights.AnswerPendingException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -91,10 +92,14 @@ public final class ClientEndpoint {
       return endpoint().queues;
     }
 
+    /** Null once it is deleted. */
+    default @Nullable VhostDefinition vhostDefinition() {
+      return context().broker().catalog().vhost(owner().vhost());
+    }
+
     /** See {@link AmqpSettings#maxBodyBytes}. */
     default int maxBodyBytes() {
-      return AmqpSettings.maxBodyBytes(
-          context().settings(), context().broker().catalog().vhost(owner().vhost()));
+      return AmqpSettings.maxBodyBytes(context().settings(), vhostDefinition());
     }
 
     default ConnectionUser owner() {

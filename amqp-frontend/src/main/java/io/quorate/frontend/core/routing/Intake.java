@@ -264,7 +264,7 @@ public final class Intake {
     int most =
         basic.hasLargeBody() ? maxBodyBytes : Math.min(maxBodyBytes, LargeBodies.MAX_INLINE_BYTES);
     if (MessageSize.body(basic) > most) {
-      throw Refusals.messageTooLarge(MessageSize.body(basic), most);
+      throw Refusals.messageTooLarge(MessageSize.body(basic), most, broker.catalog().vhost(vhost));
     }
     return PublishedMessage.of(basic);
   }

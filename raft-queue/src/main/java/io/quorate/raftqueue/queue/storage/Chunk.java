@@ -278,9 +278,9 @@ final class Chunk {
     return sum;
   }
 
-  /** By how much the large body of a message exceeds {@link #size}; 0 without one. */
+  /** See {@link Totals#bytesInParts}. */
   int bytesInParts(int slot) {
-    return Math.max(0, -extra(slot));
+    return extra(slot) >= 0 ? 0 : Totals.bytesInParts(size(slot), size(slot) - extra(slot));
   }
 
   long bytesInParts() {

@@ -158,7 +158,8 @@ public final class MessageStore {
 
   /** What a message adds to {@link QueueMessages#storedBytes}. */
   public static long size(Message message) {
-    return Math.max(Totals.sizeOf(message), MessageSize.body(message));
+    int size = Totals.sizeOf(message);
+    return (long) size + Totals.bytesInParts(size, (int) MessageSize.body(message));
   }
 
   /** As {@link QueueMessages#payload(long)}. */

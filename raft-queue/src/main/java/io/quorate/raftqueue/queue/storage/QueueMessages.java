@@ -372,7 +372,7 @@ public final class QueueMessages {
     int bodySize = (int) MessageSize.body(messageOf(content));
     chunk.add(chunk.slot(position), content, size, size - bodySize, deliveryCount);
     bodyBytes += bodySize;
-    bytesInParts += Math.max(0, bodySize - size);
+    bytesInParts += Totals.bytesInParts(size, bodySize);
     totals.digest.add(chunk.digest - before);
     count++;
     totals.messages++;

@@ -1,6 +1,7 @@
 package io.quorate.raftqueue.queue.storage;
 
 import io.quorate.message.v1.Message;
+import io.quorate.raftqueue.api.message.LargeBodies;
 import io.quorate.raftqueue.digest.Digest;
 
 /** Counters of all queues of a {@link MessageStore}. For one thread. */
@@ -96,6 +97,11 @@ final class Totals {
   /** Bytes of bodies and properties of so many messages, from what they take in memory. */
   static long payload(long memoryBytes, long messages) {
     return memoryBytes - messages * (MESSAGE_OVERHEAD + FLAG_BYTES);
+  }
+
+  /** What a large body has beyond the beginning that is in the size of its message; else 0. */
+  static int bytesInParts(int size, int bodySize) {
+    return bodySize > size ? Math.max(0, bodySize - LargeBodies.BEGINNING_BYTES) : 0;
   }
 
   /** Bytes that a message takes in memory. */

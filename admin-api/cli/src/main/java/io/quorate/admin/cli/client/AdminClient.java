@@ -33,6 +33,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +45,9 @@ import org.jspecify.annotations.Nullable;
 public final class AdminClient implements AutoCloseable {
 
   private static final int MAX_RESPONSE_BYTES = 32 << 20;
+
+  private static final Pattern TOO_LARGE =
+      Pattern.compile("exceeds maximum size (\\d{1,10}): (\\d+)");
 
   /** The words of gRPC. */
   private static final String CLOSED = "Network closed for unknown reason";
@@ -132,6 +137,7 @@ public final class AdminClient implements AutoCloseable {
             throw AdminException.failed(refusal);
           }
         } else {
+          failIfTooLarge(e);
           unreachable.put(endpoint, endpoint + " " + reason(e, shareMs));
           if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
             hasTimedOut = true;
@@ -190,6 +196,7 @@ public final class AdminClient implements AutoCloseable {
       if (isFromNode(e)) {
         throw AdminException.failed(text(e));
       }
+      failIfTooLarge(e);
       throw AdminException.unreachable(
           preferred + " " + reason(e, timeoutMs) + "; the command may have taken effect");
     }
@@ -262,6 +269,16 @@ public final class AdminClient implements AutoCloseable {
   public static boolean isFromNode(StatusRuntimeException e) {
     Metadata trailers = e.getTrailers();
     return trailers != null && trailers.containsKey(AnsweringNode.KEY);
+  }
+
+  /** gRPC refuses such a request before the node sees it, so the node has not signed the answer. */
+  private static void failIfTooLarge(StatusRuntimeException e) {
+    Matcher sizes = TOO_LARGE.matcher(text(e));
+    if (sizes.find() && Long.parseLong(sizes.group(1)) != MAX_RESPONSE_BYTES) {
+      throw AdminException.failed(
+          "the request is too large: expected at most %s bytes (admin.request-bytes), got %s"
+              .formatted(sizes.group(1), sizes.group(2)));
+    }
   }
 
   private static String text(StatusRuntimeException e) {

@@ -164,7 +164,7 @@ public final class MigrateCommand extends CommandGroup {
 
   private static void print(StartMigrationResponse reply, PrintWriter out) {
     DefinitionsCommand.print(reply.getReport(), out);
-    DefinitionsCommand.print("What cannot cross:", reply.getWarningsList(), out);
+    DefinitionsCommand.print("What changes, or cannot cross:", reply.getWarningsList(), out);
     DefinitionsCommand.print("What would do harm:", reply.getHarmsList(), out);
     if (reply.getReport().getApplied()) {
       out.println();

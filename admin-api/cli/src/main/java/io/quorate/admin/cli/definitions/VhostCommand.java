@@ -16,13 +16,16 @@ import io.quorate.admin.v1.PutVhostRequest;
 import io.quorate.admin.v1.PutVhostResponse;
 import io.quorate.admin.v1.UndoOffer;
 import io.quorate.admin.v1.Vhost;
+import io.quorate.raftqueue.settings.ValueTypes;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
 
 /** {@code quorate vhost …} */
 @Command(name = "vhost", description = "Virtual hosts: each has its own exchanges and queues.")
@@ -56,12 +59,35 @@ public final class VhostCommand extends CommandGroup {
     return vhost.containsLimits("max-bytes");
   }
 
+  static final class Name implements ITypeConverter<String> {
+    @Override
+    public String convert(String text) {
+      return text;
+    }
+  }
+
+  /** A number of bytes can have a unit, as in a setting. */
+  static final class Amount implements ITypeConverter<Long> {
+    @Override
+    public Long convert(String text) {
+      try {
+        return text.endsWith("B")
+            ? ValueTypes.bytes(0, Long.MAX_VALUE).parse(text)
+            : Long.valueOf(text);
+      } catch (IllegalArgumentException e) {
+        throw new TypeConversionException(
+            "expected a number, or a size such as 64MiB, got '" + text + "'");
+      }
+    }
+  }
+
   /** The options of add and set. */
   static final class Properties {
 
     @Option(
         names = "--limit",
         paramLabel = "NAME=NUMBER",
+        converter = {Name.class, Amount.class},
         description =
             "max-queues, max-connections, max-bytes or max-message-bytes; -1 removes the limit.")
     private @Nullable Map<String, Long> limits;

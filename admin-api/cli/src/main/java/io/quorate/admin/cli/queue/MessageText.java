@@ -13,6 +13,7 @@ import io.quorate.admin.cli.text.ProtoJson;
 import io.quorate.admin.cli.text.Words;
 import io.quorate.admin.v1.Message;
 import io.quorate.admin.v1.PeekedMessage;
+import io.quorate.raftqueue.api.message.LargeBodies;
 import io.quorate.raftqueue.system.PlainText;
 import java.io.PrintWriter;
 import java.time.Instant;
@@ -120,7 +121,11 @@ final class MessageText {
       text.lines().map(MessageText::printable).forEach(out::println);
     }
     if (shown.size() < size) {
-      out.println("… " + (size - shown.size()) + " more bytes; --output json has them");
+      String where =
+          size > LargeBodies.MAX_INLINE_BYTES
+              ? "only a consumer gets them"
+              : "--output json has them";
+      out.println("… " + (size - shown.size()) + " more bytes; " + where);
     }
   }
 

@@ -64,7 +64,7 @@ public interface Migrations {
     /** The file to import: RabbitMQ's export, without the queues that end with their clients. */
     String definitions();
 
-    /** What cannot cross between the brokers. */
+    /** What changes, or cannot cross between the brokers. */
     List<String> warnings();
 
     /** What would lose or reorder messages, each with what to do. */
