@@ -3,6 +3,7 @@ import math
 import os
 import socket
 import socketserver
+import ssl
 import struct
 import subprocess
 import sys
@@ -21,6 +22,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent))
 
 from comparison import generator, goals, jetstream, options, page, paired, paired_release, paired_works, ratios, releases, stock, summary, table  # noqa: E402
 from comparison.amqp import frame, short, table as field_table  # noqa: E402
+from comparison.brokers import make_certificate  # noqa: E402
 from comparison.headlines import CHART  # noqa: E402
 from comparison.perftest import Interval, parse_line, summarize  # noqa: E402
 from comparison.processes import CpuSample, Failure, cpu_sample, spawn  # noqa: E402
@@ -357,6 +359,7 @@ class RelayNode(socketserver.StreamRequestHandler):
 
     REPLIES = {**ScriptedBroker.REPLIES, (60, 10): (60, 11), (60, 20): (60, 21), (50, 40): (50, 41), (10, 50): (10, 51)}
     disable_nagle_algorithm = True
+    most_relayed = math.inf
 
     def handle(self):
         server, published = self.server, 0
@@ -375,7 +378,8 @@ class RelayNode(socketserver.StreamRequestHandler):
             if kind == 3:
                 published += 1
                 self.wfile.write(confirm(published))
-                server.consumers[queue].write(method(60, 60, bytes(10)) + frame(2, 1, struct.pack(">IQ", 0, 16)) + frame(3, 1, payload[:16]))
+                if published <= self.most_relayed:
+                    server.consumers[queue].write(method(60, 60, bytes(10)) + frame(2, 1, struct.pack(">IQ", 0, 16)) + frame(3, 1, payload[:16]))
             elif reply := self.REPLIES.get(called):
                 self.wfile.write(method(*reply, bytes(8)))
 
@@ -386,6 +390,9 @@ def method(class_id, method_id, arguments=b""):
 
 def confirm(number, is_multiple=False):
     return method(60, 80, struct.pack(">Q?", number, is_multiple))
+
+
+CONTENT = frame(2, 1, struct.pack(">IQH", 0, 8, 0)) + frame(3, 1, bytes(8))
 
 
 class Generator(unittest.TestCase):
@@ -436,13 +443,13 @@ class Generator(unittest.TestCase):
         counts, _, _ = generator.run(self.program, ["-p", self.relay_cluster({}).port(1), "-u", "q", "-z", 20, "-n", "-C", 3], [])
         self.assertEqual((counts["confirmed"], counts["received"]), (3, 3))
 
-    def converse(self, arguments, serve):
+    def converse(self, arguments, serve, wrap=lambda listener: listener):
         """Runs the generator against a function that serves its only connection."""
         def accept(listener):
             with listener, listener.accept()[0] as client, client.makefile("rb") as stream:
                 serve(stream, client.sendall)
 
-        listener = socket.create_server(("127.0.0.1", 0))
+        listener = wrap(socket.create_server(("127.0.0.1", 0)))
         port = listener.getsockname()[1]
         server = threading.Thread(target=accept, args=(listener,), daemon=True)
         server.start()
@@ -450,6 +457,52 @@ class Generator(unittest.TestCase):
             return generator.run(self.program, f"-p {port} -u q -z 20 {arguments}".split(), [])[0]
         finally:
             server.join(30)
+
+    def amqp(self, arguments, answer, **more):
+        """Returns the counts, and each method and header after the channel was opened. `answer` gives further frames for each of them."""
+        seen = []
+
+        def serve(stream, send):
+            stream.read(8)
+            send(method(10, 10))
+            while head := stream.read(7):
+                kind, _, length = struct.unpack(">BHI", head)
+                payload = stream.read(length + 1)[:-1]
+                if kind != 3:
+                    called = struct.unpack(">HH", payload[:4])
+                    seen.append((called, payload[4:]))
+                    reply = RelayNode.REPLIES.get(called)
+                    send((method(*reply, short("name")) if reply else b"") + answer(called))
+
+        return self.converse(f"-e {arguments}", serve, **more), seen[4:]
+
+    def test_a_transient_message_without_a_confirm_counts_when_it_is_sent(self):
+        counts, seen = self.amqp("-y 0 -C 2 -d --transient --no-confirms", lambda _: b"")
+        self.assertEqual((counts["confirmed"], [called for called, _ in seen]), (2, [(60, 40), (60, 0)] * 2 + [(10, 50)]))
+        self.assertEqual(seen[1][1][8:], b"\x10\0\1")
+
+    def test_a_consumer_can_do_without_acks(self):
+        delivery = method(60, 60, bytes(10)) + CONTENT
+        counts, seen = self.amqp("-x 0 -D 1 -d --auto-ack", lambda called: delivery if called == (60, 20) else b"")
+        self.assertEqual((counts["received"], [called for called, _ in seen]), (1, [(60, 10), (60, 20), (10, 50)]))
+        self.assertEqual(seen[1][1][-5], 2)
+
+    def test_a_burst_waits_until_all_of_it_has_room(self):
+        def published(arguments):
+            with mock.patch.object(RelayNode, "most_relayed", 3):
+                return generator.run(self.program, f"-p {self.relay_cluster({}).port(1)} -u q -z 1 -A 4 {arguments}".split(), [])[0]["confirmed"]
+
+        self.assertEqual([published(""), published("--burst 2")], [7, 6])
+
+    def test_tls_carries_more_than_a_socket_holds(self):
+        if not generator.has_tls():
+            self.skipTest("the headers of OpenSSL are missing")
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        with tempfile.TemporaryDirectory() as directory:
+            key, certificate = make_certificate(Path(directory), "rsa:2048")
+            context.load_cert_chain(certificate, key)
+        counts, seen = self.amqp("-y 0 -C 3 -s 8000000 -d --no-confirms --tls", lambda _: b"", wrap=lambda each: context.wrap_socket(each, server_side=True))
+        self.assertEqual((counts["confirmed"], len(seen)), (3, 7))
 
     def nats(self, arguments, answer):
         """Returns the counts, and the subject and body of each PUB. A subscription gets two messages."""

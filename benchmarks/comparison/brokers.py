@@ -2,9 +2,11 @@
 import os
 import signal
 import socket
+import subprocess
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Sequence
+from pathlib import Path
 
 from . import amqp
 from .processes import Failure, is_alive, rss_bytes
@@ -32,6 +34,17 @@ def await_condition(what, met, timeout_s):
         if time.monotonic() > deadline:
             raise Failure(f"{what}: timeout after {timeout_s:.0f} s")
         time.sleep(0.1)
+
+
+def make_certificate(directory: Path, key_options: str) -> tuple[Path, Path]:
+    """Returns the files of a key and of its certificate for loopback. The options follow OpenSSL's -newkey."""
+    key, certificate = directory / "key.pem", directory / "certificate.pem"
+    subprocess.run(
+        ["openssl", "req", "-x509", "-newkey", *key_options.split(), "-nodes", "-days", "30", "-subj", "/CN=localhost",
+         "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", str(key), "-out", str(certificate)],
+        check=True, capture_output=True,
+    )
+    return key, certificate
 
 
 class Broker(ABC):

@@ -15,12 +15,19 @@ from .processes import CpuSample, Failure, cpu_sampler, spawn, stop
 SOURCES = BENCHMARKS / "load"
 
 
+def has_tls() -> bool:
+    """Whether gcc finds the headers of OpenSSL, without which the generator is built without TLS."""
+    return subprocess.run(["gcc", "-E", "-"], input=b"#include <openssl/ssl.h>\n", capture_output=True, check=False).returncode == 0
+
+
 def build(directory: Path) -> Path:
     """Returns the program."""
     if not shutil.which("gcc"):
         raise Failure("the load generator needs gcc (apt-get install gcc libc6-dev)")
     program = directory / "load"
     command = ["gcc", "-O2", "-o", str(program), *map(str, sorted(SOURCES.glob("*.c")))]
+    if has_tls():
+        command.append("-lssl")
     result = subprocess.run(command, capture_output=True, text=True, check=False)
     if result.returncode != 0:
         raise Failure(f"gcc could not compile the load generator:\n{result.stderr[-2000:]}")

@@ -116,7 +116,7 @@ def _workloads(options):
     names = _names("workload", given, [work.name for work in WORKLOADS])
     for name in names:
         if name in impossible:
-            raise Failure(f"{name} cannot run with --encrypted: its load generator has no TLS")
+            raise Failure(f"{name} cannot run with --encrypted: its load has no TLS")
     return names
 
 

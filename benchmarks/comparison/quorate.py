@@ -10,7 +10,7 @@ import time
 from contextlib import closing
 from pathlib import Path
 
-from .brokers import Broker, require_free
+from .brokers import Broker, make_certificate, require_free
 from .processes import Failure, is_alive, rss_within
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -232,12 +232,7 @@ class EncryptedQuorate(Quorate):
     """With TLS between the nodes and for clients."""
 
     def start(self):
-        key, certificate = self.directory / "key.pem", self.directory / "certificate.pem"
-        subprocess.run(
-            ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "30",
-             "-subj", "/CN=localhost", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", str(key), "-out", str(certificate)],
-            check=True, capture_output=True,
-        )
+        key, certificate = make_certificate(self.directory, "ec -pkeyopt ec_paramgen_curve:prime256v1")
         both = self.directory / "cluster.pem"
         both.write_text(key.read_text(encoding="ascii") + certificate.read_text(encoding="ascii"), encoding="ascii")
         self.environment.update(

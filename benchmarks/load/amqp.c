@@ -1,4 +1,4 @@
-/* AMQP 0-9-1 with one channel for each connection, persistent messages and confirms. */
+/* AMQP 0-9-1 with one channel for each connection. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,7 +8,7 @@
 enum { FRAME_METHOD = 1, FRAME_HEADER = 2, FRAME_BODY = 3, FRAME_END = 0xCE };
 enum { FRAME_HEAD_BYTES = 7, FRAME_OVERHEAD = 8, FRAME_MAX = 131072 };
 enum { CONTROL = 0, CHANNEL = 1 };
-enum { CLASS_BASIC = 60, DURABLE = 2, PERSISTENT = 2, REPLY_SUCCESS = 200 };
+enum { CLASS_BASIC = 60, DURABLE = 2, NO_ACK = 2, TRANSIENT = 1, PERSISTENT = 2, REPLY_SUCCESS = 200 };
 enum { HAS_HEADERS = 0x2000, HAS_DELIVERY_MODE = 0x1000, HAS_PRIORITY = 0x800, HAS_EXPIRATION = 0x100 };
 
 /* The class and the method, as the four octets that begin a method frame. */
@@ -170,7 +170,7 @@ static void open_client(Client *client, uint16_t port) {
   if (!client->target->is_declared) {
     declare_queue(wire, client->target->name);
   }
-  if (client->is_publisher) {
+  if (client->is_publisher && !client->target->is_unconfirmed) {
     select_confirms(wire);
   }
 }
@@ -188,7 +188,7 @@ static void subscribe(Client *client, const char *queue) {
   put_number(wire, 0, 2); /* reserved */
   put_string(wire, queue, 1);
   put_string(wire, "", 1); /* the broker chooses the consumer tag */
-  put_number(wire, 0, 1);  /* no flags */
+  put_number(wire, client->target->is_auto_ack ? NO_ACK : 0, 1);
   size_t arguments = begin_sized(wire);
   if (client->target->is_replay) {
     put_string(wire, "x-stream-offset", 1);
@@ -229,7 +229,7 @@ static void put_properties(Client *client, const char *mark_text) {
     }
     end_sized(wire, table);
   }
-  put_number(wire, PERSISTENT, 1);
+  put_number(wire, client->target->is_transient ? TRANSIENT : PERSISTENT, 1);
   if (client->mark == PRIORITY) {
     put_number(wire, client->mark_value, 1);
   } else if (client->mark == EXPIRATION) {
@@ -295,7 +295,7 @@ static Event next_event(Client *client) {
         client->amqp.is_body_start = false;
       }
       if (client->amqp.body_left == 0) {
-        if (!client->target->has_ledger) {
+        if (!client->target->has_ledger && !client->target->is_auto_ack) {
           settle_amqp(client, client->amqp.delivery_tag, ACK);
         }
         return (Event){

@@ -1,9 +1,10 @@
-/* A load generator that takes little CPU time, so that a small machine measures the broker and not the client. It has one thread, one publisher
- * of persistent messages with confirms for each port, and consumers that ack each message.
+/* A load generator that takes little CPU time, so that a small machine measures the broker and not the client. It has one thread, and one publisher
+ * for each port. By default, messages are persistent and confirmed, and consumers ack each of them.
  *
  * It prints a line when the measured window begins, a line when it ends, and then the figures as JSON. SIGINT ends the window early. */
 #define _GNU_SOURCE
 #include <endian.h>
+#include <getopt.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
@@ -38,6 +39,11 @@ static const char USAGE[] =
     "  -q N        prefetch, or 0 for none with AMQP; default 200\n"
     "  -r N        messages a second; default: as many as possible\n"
     "  -n          a new connection for each message: connect, declare, publish, await the confirm, close\n"
+    "  --burst N   the limit of -A moves on after every N received messages, so that the publisher sends N at once; default 1\n"
+    "  --transient    transient messages with AMQP, clean sessions with MQTT\n"
+    "  --no-confirms  a message counts as confirmed when it is sent; QoS 0 with MQTT\n"
+    "  --auto-ack     with AMQP: consumers send no acks\n"
+    "  --tls          with AMQP: all connections use TLS\n"
     "  -L FILE     with AMQP: number the messages, and keep their states in this file, which has one byte for each. These options need it:\n"
     "  -M MARK     give each message a random delay, expiration, priority, group or key. A key is its routing key, and replaces an earlier message\n"
     "              With the mark tenant, the messages have the header of that name in turn, and consumers check the order of each tenant\n"
@@ -59,9 +65,9 @@ typedef struct {
   uint16_t ports[MOST_PORTS];
   double warm_up_s, window_s, rate;
   int consumers, port_count, queues;
-  bool has_publisher, is_reconnecting, is_draining, is_measured_to_end;
+  bool has_publisher, is_reconnecting, is_draining, is_measured_to_end, has_tls;
   size_t size;
-  uint64_t most_unconfirmed, most_ahead, most_published, most_received;
+  uint64_t most_unconfirmed, most_ahead, burst, most_published, most_received;
 } Options;
 
 /* Counts all events, and keeps the latencies of the first MOST_SAMPLES. */
@@ -80,11 +86,13 @@ typedef struct {
 
 static Options options = {
     .protocol = &AMQP, .target.prefetch = 200, .backlog.range = 1, .backlog.block = 1, .consumers = 1, .queues = 1, .has_publisher = true,
-    .size = 1024, .most_unconfirmed = 200, .most_published = UINT64_MAX, .most_received = UINT64_MAX};
+    .size = 1024, .most_unconfirmed = 200, .burst = 1, .most_published = UINT64_MAX, .most_received = UINT64_MAX};
 static Publisher publishers[MOST_PORTS];
 static char queue_names[MOST_QUEUES][LONGEST_NAME + 1];
 static Client consumers[MOST_CONSUMERS];
 static uint64_t published, received;
+/* What counts as confirmed in this window, although it has no confirm and so no latency. */
+static uint64_t done_without_confirm;
 static Latencies confirms, deliveries;
 static uint8_t *noise;
 static int64_t started_at;
@@ -160,7 +168,7 @@ static int64_t next_publish_at(void) {
 
 static bool can_publish(void) {
   const Publisher *publisher = next_publisher();
-  bool is_far_ahead = options.most_ahead > 0 && copies() > 0 && published >= received / copies() + options.most_ahead;
+  bool is_far_ahead = options.most_ahead > 0 && copies() > 0 && published >= received / copies() / options.burst * options.burst + options.most_ahead;
   return options.has_publisher && published < options.most_published && !is_far_ahead && publisher->unconfirmed < options.most_unconfirmed &&
          publisher->client.published - publisher->confirmed_up_to < MOST_IN_FLIGHT && wire_has_room(&publisher->client.wire, options.size);
 }
@@ -191,8 +199,13 @@ static void publish_due_messages(void) {
       return;
     }
     int64_t published_at = publish(publisher);
-    publisher->published_at[publisher->client.published % MOST_IN_FLIGHT] = published_at;
-    publisher->unconfirmed++;
+    if (options.target.is_unconfirmed) {
+      publisher->confirmed_up_to++;
+      done_without_confirm++;
+    } else {
+      publisher->published_at[publisher->client.published % MOST_IN_FLIGHT] = published_at;
+      publisher->unconfirmed++;
+    }
   }
 }
 
@@ -326,13 +339,17 @@ static void drain(void) {
 
 /* ---- options and output */
 
-static double parse_number(int option, double lowest, double highest) {
+static double parse_named_number(const char *option, double lowest, double highest) {
   char *end;
   double value = strtod(optarg, &end);
   if (end == optarg || *end != '\0' || !(value >= lowest && value <= highest)) {
-    fail("invalid -%c: expected a number from %.0f to %.0f, got '%s'", option, lowest, highest, optarg);
+    fail("invalid %s: expected a number from %.0f to %.0f, got '%s'", option, lowest, highest, optarg);
   }
   return value;
+}
+
+static double parse_number(int letter, double lowest, double highest) {
+  return parse_named_number((char[]){'-', (char)letter, '\0'}, lowest, highest);
 }
 
 static void add_port(uint16_t port) {
@@ -368,11 +385,31 @@ static int parse_word(int option, const char *const *known, const char *expected
   fail("invalid -%c: expected %s, got '%s'", option, expected, optarg);
 }
 
+static void check_long_options(void) {
+  const Target *target = &options.target;
+  if (options.protocol != &AMQP && (target->is_auto_ack || options.has_tls)) {
+    fail("--auto-ack and --tls need AMQP");
+  }
+  if (options.protocol != &AMQP && options.protocol != &MQTT && (target->is_transient || target->is_unconfirmed)) {
+    fail("--transient and --no-confirms need AMQP or MQTT");
+  }
+  if ((target->is_unconfirmed && options.is_reconnecting) || (target->is_auto_ack && target->has_ledger)) {
+    fail("-n needs confirms, and -L needs acks");
+  }
+  if (options.most_ahead > 0 && options.burst > options.most_ahead) {
+    fail("invalid --burst: expected at most the %" PRIu64 " of -A, got %" PRIu64, options.most_ahead, options.burst);
+  }
+}
+
 static void parse_options(int count, char **words) {
   const double day_s = 86400, most_messages = 1e15;
   static const char *const marks[] = {"none", "delay", "expiration", "priority", "group", "key", "tenant", NULL};
   static const char *const outcomes[] = {"ack", "requeue", "reject", "hold", NULL};
-  for (int option; (option = getopt(count, words, "p:u:z:w:x:y:s:c:q:r:m:Q:P:A:C:D:L:M:N:T:O:K:B:J:f:nedaF")) != -1;) {
+  enum { BURST = 256, TRANSIENT, NO_CONFIRMS, AUTO_ACK, TLS };
+  static const struct option long_options[] = {
+      {"burst", required_argument, NULL, BURST}, {"transient", no_argument, NULL, TRANSIENT}, {"no-confirms", no_argument, NULL, NO_CONFIRMS},
+      {"auto-ack", no_argument, NULL, AUTO_ACK}, {"tls", no_argument, NULL, TLS}, {0}};
+  for (int option; (option = getopt_long(count, words, "p:u:z:w:x:y:s:c:q:r:m:Q:P:A:C:D:L:M:N:T:O:K:B:J:f:nedaF", long_options, NULL)) != -1;) {
     switch (option) {
       case 'p': add_port((uint16_t)parse_number(option, 1, UINT16_MAX)); break;
       case 'Q': options.queues = (int)parse_number(option, 1, MOST_QUEUES); break;
@@ -404,6 +441,11 @@ static void parse_options(int count, char **words) {
       case 'B': options.backlog.block = (uint64_t)parse_number(option, 1, most_messages); break;
       case 'J': add_job_time((int64_t)parse_number(option, 0, day_s * SECOND_US)); break;
       case 'f': options.backlog.first = (uint64_t)parse_number(option, 0, most_messages); break;
+      case BURST: options.burst = (uint64_t)parse_named_number("--burst", 1, most_messages); break;
+      case TRANSIENT: options.target.is_transient = true; break;
+      case NO_CONFIRMS: options.target.is_unconfirmed = true; break;
+      case AUTO_ACK: options.target.is_auto_ack = true; break;
+      case TLS: options.has_tls = true; break;
       default: fail("%s", USAGE);
     }
   }
@@ -430,6 +472,7 @@ static void parse_options(int count, char **words) {
   if (options.most_ahead == 0 && copies() > 1) {
     options.most_ahead = MOST_AHEAD;
   }
+  check_long_options();
   for (int i = 0; i < options.queues; i++) {
     name_queue(queue_names[i], options.queues > 1 ? "%s-%d" : "%s", i);
   }
@@ -469,6 +512,9 @@ int main(int count, char **words) {
   }
   make_noise();
   wire_expect_bodies(options.size);
+  if (options.has_tls) {
+    wire_use_tls();
+  }
   /* An alarm ends the program if the broker stops answering. Each consumer has its own, because a new session can take a broker long. */
   for (int i = 0; i < options.consumers; i++) {
     alarm(PATIENCE_S);
@@ -485,7 +531,7 @@ int main(int count, char **words) {
   run_for(options.warm_up_s);
 
   announce("begin");
-  confirms.count = deliveries.count = 0;
+  confirms.count = deliveries.count = done_without_confirm = 0;
   uint64_t received_before = received;
   int64_t began = now_us();
   begin_ledger_window(began);
@@ -500,7 +546,7 @@ int main(int count, char **words) {
   announce("end");
 
   printf("{\"seconds\": %.6f, \"client_s\": %.6f", seconds, cpu_s);
-  printf(", \"confirmed\": %" PRIu64 ", \"received\": %" PRIu64, confirms.count, received - received_before);
+  printf(", \"confirmed\": %" PRIu64 ", \"received\": %" PRIu64, confirms.count + done_without_confirm, received - received_before);
   print_percentiles("confirm", &confirms);
   print_percentiles("consumer", &deliveries);
   if (options.target.has_ledger) {

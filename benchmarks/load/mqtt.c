@@ -1,4 +1,4 @@
-/* MQTT 3.1.1 with QoS 1. Consumer N has the persistent session NAME-N, which subscribes to the topic NAME. */
+/* MQTT 3.1.1 with QoS 1 or 0. Consumer N has the session NAME-N, which subscribes to the topic NAME. */
 #include <stdio.h>
 #include <string.h>
 
@@ -49,6 +49,10 @@ static Bytes await(Wire *wire, int type) {
   }
 }
 
+static unsigned qos_of(const Client *client) {
+  return client->target->is_unconfirmed ? 0 : 1;
+}
+
 static void open_client(Client *client, uint16_t port) {
   Wire *wire = &client->wire;
   char id[300];
@@ -57,7 +61,7 @@ static void open_client(Client *client, uint16_t port) {
   begin_packet(wire, CONNECT, 0, 26 + strlen(id));
   put_string(wire, "MQTT", 2);
   put_number(wire, LEVEL, 1);
-  put_number(wire, client->is_publisher ? HAS_LOGIN | CLEAN_SESSION : HAS_LOGIN, 1);
+  put_number(wire, client->is_publisher || client->target->is_transient ? HAS_LOGIN | CLEAN_SESSION : HAS_LOGIN, 1);
   put_number(wire, 0, 2); /* no keep-alive */
   put_string(wire, id, 2);
   put_string(wire, "guest", 2);
@@ -78,27 +82,30 @@ static void subscribe(Client *client, const char *topic) {
   begin_packet(wire, SUBSCRIBE, QOS_1, 5 + strlen(topic));
   put_number(wire, 1, 2); /* the identifier */
   put_string(wire, topic, 2);
-  put_number(wire, 1, 1); /* the QoS */
+  put_number(wire, qos_of(client), 1);
   Bytes answer = await(wire, SUBACK);
   take_number(&answer, 2);
-  if (take_number(&answer, 1) != 1) {
-    fail("the broker refused a subscription with QoS 1");
+  if (take_number(&answer, 1) != qos_of(client)) {
+    fail("the broker refused a subscription with QoS %u", qos_of(client));
   }
 }
 
-/* The answer to a ping shows that the broker has read all acks, so the session has no message for the next run. */
+/* The answer to a ping shows that the broker has read all acks, so a persistent session has no message for the next run. */
 static void close_client(Client *client) {
-  begin_packet(&client->wire, PINGREQ, 0, 0);
-  await(&client->wire, PINGRESP);
+  if (!client->target->is_transient) {
+    begin_packet(&client->wire, PINGREQ, 0, 0);
+    await(&client->wire, PINGRESP);
+  }
   begin_packet(&client->wire, DISCONNECT, 0, 0);
   wire_flush(&client->wire);
   wire_close(&client->wire);
 }
 
 static void publish(Client *client, const char *topic, const uint8_t *body, size_t length) {
-  begin_packet(&client->wire, PUBLISH, QOS_1, 4 + strlen(topic) + length);
+  size_t identifier_bytes = 2 * qos_of(client);
+  begin_packet(&client->wire, PUBLISH, qos_of(client) * QOS_1, 2 + strlen(topic) + identifier_bytes + length);
   put_string(&client->wire, topic, 2);
-  put_number(&client->wire, client->published % IDENTIFIERS + 1, 2);
+  put_number(&client->wire, client->published % IDENTIFIERS + 1, identifier_bytes);
   put_bytes(&client->wire, body, length);
 }
 
@@ -110,12 +117,15 @@ static Event next_event(Client *client) {
       return (Event){.kind = CONFIRM, .number = client->published - age};
     }
     if (packet.type == PUBLISH) {
-      if ((packet.flags & QOS_BITS) != QOS_1) {
-        fail("a delivery has the wrong QoS: expected 1, got %d", (packet.flags & QOS_BITS) / 2);
+      unsigned qos = (unsigned)(packet.flags & QOS_BITS) / QOS_1;
+      if (qos != qos_of(client)) {
+        fail("a delivery has the wrong QoS: expected %u, got %u", qos_of(client), qos);
       }
       take_bytes(&packet.rest, take_number(&packet.rest, 2)); /* the topic */
-      begin_packet(&client->wire, PUBACK, 0, 2);
-      put_number(&client->wire, take_number(&packet.rest, 2), 2);
+      if (qos > 0) {
+        begin_packet(&client->wire, PUBACK, 0, 2);
+        put_number(&client->wire, take_number(&packet.rest, 2), 2);
+      }
       return (Event){.kind = DELIVERY, .count = 1, .published_at = take_number(&packet.rest, TIME_BYTES)};
     }
   }

@@ -17,6 +17,8 @@ typedef struct {
   const char *name;
   uint16_t prefetch;
   bool is_declared, is_fan_out, is_replay, has_ledger;
+  /* With MQTT, a transient load has clean sessions, and an unconfirmed one has QoS 0. */
+  bool is_transient, is_unconfirmed, is_auto_ack;
 } Target;
 
 /* A client is one connection, which either publishes or consumes. */

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 static size_t output_bytes = 4 * LARGEST_BODY;
+static bool uses_tls;
 
 void fail(const char *format, ...) {
   va_list arguments;
@@ -29,6 +30,10 @@ void wire_expect_bodies(size_t length) {
   }
 }
 
+void wire_use_tls(void) {
+  uses_tls = true;
+}
+
 void wire_open(Wire *wire, uint16_t port) {
   struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
   int on = 1;
@@ -43,9 +48,13 @@ void wire_open(Wire *wire, uint16_t port) {
       connect(wire->socket, (struct sockaddr *)&address, sizeof address) != 0) {
     fail("cannot connect to port %d: %s", port, strerror(errno));
   }
+  wire->tls = uses_tls ? tls_open(wire->socket) : NULL;
 }
 
 void wire_close(Wire *wire) {
+  if (wire->tls != NULL) {
+    tls_close(wire->tls);
+  }
   close(wire->socket);
   wire->socket = -1;
 }
@@ -104,27 +113,34 @@ void end_sized(Wire *wire, size_t start) {
   set_number(wire, start - 4, wire->queued - start, 4);
 }
 
-static bool send_queued(Wire *wire, int flags) {
+static size_t send_plain(int socket, const uint8_t *bytes, size_t count, bool waits) {
+  ssize_t sent = send(socket, bytes, count, waits ? MSG_NOSIGNAL : MSG_NOSIGNAL | MSG_DONTWAIT);
+  if (sent < 0 && errno != EAGAIN) {
+    fail("cannot write to the broker: %s", strerror(errno));
+  }
+  return sent < 0 ? 0 : (size_t)sent;
+}
+
+static bool send_queued(Wire *wire, bool waits) {
   while (wire->written < wire->queued) {
-    ssize_t count = send(wire->socket, wire->out + wire->written, wire->queued - wire->written, flags | MSG_NOSIGNAL);
-    if (count < 0 && errno == EAGAIN) {
+    const uint8_t *bytes = wire->out + wire->written;
+    size_t left = wire->queued - wire->written;
+    size_t count = wire->tls != NULL ? tls_send(wire->tls, bytes, left, waits) : send_plain(wire->socket, bytes, left, waits);
+    if (count == 0) {
       return false;
     }
-    if (count < 0) {
-      fail("cannot write to the broker: %s", strerror(errno));
-    }
-    wire->written += (size_t)count;
+    wire->written += count;
   }
   wire->written = wire->queued = 0;
   return true;
 }
 
 bool wire_send(Wire *wire) {
-  return send_queued(wire, MSG_DONTWAIT);
+  return send_queued(wire, false);
 }
 
 void wire_flush(Wire *wire) {
-  send_queued(wire, 0);
+  send_queued(wire, true);
 }
 
 /* ---- reading */
@@ -134,6 +150,10 @@ void wire_receive(Wire *wire) {
     wire->received -= wire->parsed;
     memmove(wire->in, wire->in + wire->parsed, wire->received);
     wire->parsed = 0;
+  }
+  if (wire->tls != NULL) {
+    wire->received += tls_receive(wire->tls, wire->in + wire->received, INPUT_BYTES - wire->received);
+    return;
   }
   ssize_t count = recv(wire->socket, wire->in + wire->received, INPUT_BYTES - wire->received, 0);
   if (count <= 0) {

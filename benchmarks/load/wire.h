@@ -6,12 +6,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "tls.h"
+
 /* The input buffer is large, because a stream can deliver all unconfirmed messages in one frame. Only AMQP cuts a body into frames. */
 enum { INPUT_BYTES = 1 << 25, LARGEST_BODY = 1 << 20, LARGEST_AMQP_BODY = 1 << 29 };
 
 typedef struct {
   /* The socket is -1 while the connection is not open. */
   int socket;
+  Tls *tls;
   uint8_t *in, *out;
   size_t received, parsed, queued, written;
 } Wire;
@@ -26,6 +29,9 @@ _Noreturn void fail(const char *format, ...) __attribute__((format(printf, 1, 2)
 
 /* Makes the output buffers large enough for such bodies. It comes before the first wire_open. */
 void wire_expect_bodies(size_t length);
+
+/* Makes all later connections use TLS. */
+void wire_use_tls(void);
 
 void wire_open(Wire *wire, uint16_t port);
 void wire_close(Wire *wire);
