@@ -351,18 +351,19 @@ class ScriptedBroker(threading.Thread):
                     self.published += 1
                     client.sendall(self.answers.get(self.published, b""))
                 elif kind == 1 and (reply := self.REPLIES.get(struct.unpack(">HH", payload[:4]))):
-                    client.sendall(method(*reply))
+                    client.sendall(method(*reply, bytes(8)))
 
 
 class RelayNode(socketserver.StreamRequestHandler):
     """Confirms each message and hands it to the consumer of its queue. `server.seen` gets what was done to which queue at which node."""
 
-    REPLIES = {**ScriptedBroker.REPLIES, (60, 10): (60, 11), (60, 20): (60, 21), (50, 40): (50, 41), (10, 50): (10, 51)}
+    REPLIES = {**ScriptedBroker.REPLIES, (60, 10): (60, 11), (60, 20): (60, 21), (50, 40): (50, 41), (10, 50): (10, 51),
+               (20, 40): (20, 41), (40, 10): (40, 11), (50, 20): (50, 21), (60, 30): (60, 31), (90, 10): (90, 11), (90, 20): (90, 21)}
     disable_nagle_algorithm = True
     most_relayed = math.inf
 
     def handle(self):
-        server, published = self.server, 0
+        server, published, has_confirms = self.server, 0, False
         self.rfile.read(8)
         self.wfile.write(method(10, 10))
         while head := self.rfile.read(7):
@@ -375,11 +376,14 @@ class RelayNode(socketserver.StreamRequestHandler):
                 server.seen[queue, action] = server.node
                 if action == "consume":
                     server.consumers[queue] = self.wfile
+            has_confirms |= called == (85, 10)
+            if kind == 2:
+                header = frame(2, 1, struct.pack(">IQ", 0, 16) + payload[12:])
             if kind == 3:
                 published += 1
-                self.wfile.write(confirm(published))
+                self.wfile.write(confirm(published) if has_confirms else b"")
                 if published <= self.most_relayed:
-                    server.consumers[queue].write(method(60, 60, bytes(10)) + frame(2, 1, struct.pack(">IQ", 0, 16)) + frame(3, 1, payload[:16]))
+                    server.consumers[queue].write(method(60, 60, bytes(10)) + header + frame(3, 1, payload[:16]))
             elif reply := self.REPLIES.get(called):
                 self.wfile.write(method(*reply, bytes(8)))
 
@@ -486,6 +490,30 @@ class Generator(unittest.TestCase):
         counts, seen = self.amqp("-x 0 -D 1 -d --auto-ack", lambda called: delivery if called == (60, 20) else b"")
         self.assertEqual((counts["received"], [called for called, _ in seen]), (1, [(60, 10), (60, 20), (10, 50)]))
         self.assertEqual(seen[1][1][-5], 2)
+
+    def test_each_step_has_its_methods(self):
+        publish, declare, bind, delete = [(60, 40), (60, 0)], (50, 10), (50, 20), (50, 40)
+        for step, opening, methods in (
+            ("empty-get", [], [(60, 70)]), ("transaction", [(90, 10)], [*publish, (90, 20)]), ("channel", [], [*publish, (20, 40), (20, 10)]),
+            ("consume", [], [(60, 20), (60, 30)]), ("redeclare", [], [(40, 10), declare, bind]), ("declare", [(40, 10)], [declare, bind, delete]),
+            ("declare-exclusive", [(40, 10)], [declare, bind, delete]),
+        ):
+            counts, seen = self.amqp(f"--step {step} -D 2", lambda called: method(60, 72) if called == (60, 70) else b"")
+            self.assertEqual((counts["confirmed"], counts["received"], [called for called, _ in seen]), (2, 2, opening + methods * 2), step)
+
+    def test_gets_follow_their_confirms_and_are_acked(self):
+        confirms, got = iter([b"", confirm(2) + confirm(1)]), method(60, 71, struct.pack(">QB", 7, 0)) + CONTENT
+        counts, seen = self.amqp("--step get --burst 2 -D 1", lambda called: next(confirms) if called == (60, 0) else got if called == (60, 70) else b"")
+        self.assertEqual((counts["received"], seen[5:]), (2, [((60, 70), b"\0\0\1q\0"), ((60, 80), struct.pack(">QB", 7, 0))] * 2))
+        with self.assertRaisesRegex(Failure, "found the queue empty"):
+            self.amqp("--step get", lambda called: {(60, 0): confirm(1), (60, 70): method(60, 72)}.get(called, b""))
+
+    def test_a_worker_replies_to_the_address_in_the_request(self):
+        seen = {}
+        cluster = self.relay_cluster(seen)
+        counts, _, _ = generator.run(self.program, f"-p {cluster.port(1)} -p {cluster.port(2)} -u q -z 20 -D 3 -d --step direct-call".split(), [])
+        replies = "amq.rabbitmq.reply-to"
+        self.assertEqual((counts["received"], seen), (3, {("q", "consume"): 1, ("q", "publish"): 2, (replies, "consume"): 2, (replies, "publish"): 1}))
 
     def test_a_burst_waits_until_all_of_it_has_room(self):
         def published(arguments):
@@ -610,10 +638,10 @@ class Generator(unittest.TestCase):
             while head := stream.read(7):
                 called = struct.unpack(">HH", stream.read(struct.unpack(">BHI", head)[2] + 1)[:4])
                 if reply := RelayNode.REPLIES.get(called):
-                    send(method(*reply))
+                    send(method(*reply, bytes(8)))
                 if called in ((60, 20), (60, 80)) and (delivery := next(pending, None)):
                     body = struct.pack(">QQ", 0, delivery[0])
-                    send(method(60, 60, bytes(9) + bytes([delivery[1]])) + frame(2, 1, struct.pack(">IQ", 0, 16)) + frame(3, 1, body))
+                    send(method(60, 60, bytes(9) + bytes([delivery[1]])) + frame(2, 1, struct.pack(">IQH", 0, 16, 0)) + frame(3, 1, body))
 
         with tempfile.NamedTemporaryFile() as ledger:
             Path(ledger.name).write_bytes(bytes([stock.WAITING] * 4))
@@ -633,6 +661,9 @@ class Generator(unittest.TestCase):
     def test_an_invalid_option_is_an_error(self):
         with self.assertRaisesRegex(Failure, "invalid -s: expected a number from 8 to 536870912, got '7'"):
             generator.run(self.program, ["-s", 7], [])
+        for arguments, message in (("--step replay", "amqp has no step 'replay'"), ("-P nats --tls", "need AMQP"), ("-A 1 --burst 2", "invalid --burst")):
+            with self.assertRaisesRegex(Failure, message):
+                generator.run(self.program, f"-p {self.relay_cluster({}).port(1)} -u q -z 1 {arguments}".split(), [])
 
     def test_a_growing_backlog_does_not_count(self):
         counts = {"seconds": 2, "client_s": 0.1, "confirmed": 3000, "received": 1000}

@@ -11,6 +11,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "amqp.h"
+
 /* The states of a message in the ledger. A message that a later one has replaced is ABSENT again. */
 enum { ABSENT, WAITING, ACKED, RETURNED };
 
@@ -100,7 +102,7 @@ static uint64_t release_down_to(uint64_t left) {
   uint64_t count = 0;
   for (; kept_count > left; count++) {
     Unsettled *chosen = &kept[scatter(returned + kept_count, kept_count)];
-    settle_amqp(chosen->client, chosen->tag, backlog.outcome);
+    amqp_settle(chosen->client, chosen->tag, backlog.outcome);
     *chosen = kept[--kept_count];
   }
   return count;
@@ -126,7 +128,7 @@ static uint64_t settle(Client *client, const Event *delivery) {
   }
   /* After a change of the leader, a message can come again that this consumer has already rejected or acked. */
   bool is_repeated = *state == ACKED || backlog.outcome == REJECT;
-  settle_amqp(client, delivery->tag, backlog.outcome == REJECT ? REJECT : ACK);
+  amqp_settle(client, delivery->tag, backlog.outcome == REJECT ? REJECT : ACK);
   if (is_repeated) {
     repeated++;
     return 0;

@@ -15,7 +15,9 @@
 #include <unistd.h>
 
 #include "backlog.h"
+#include "bodies.h"
 #include "protocol.h"
+#include "steps.h"
 
 /* The letters that PerfTest also has mean the same. */
 static const char USAGE[] =
@@ -55,13 +57,27 @@ static const char USAGE[] =
     "  -O OUTCOME  of a message's first delivery: ack, requeue, reject or hold; default ack\n"
     "  -K N        keep N messages unsettled, and requeue or reject them in random order; needs -D";
 
-enum { SECOND_US = 1000000, MOST_IN_FLIGHT = 1 << 14, MOST_SAMPLES = 1 << 23, LONGEST_NAME = 255, PATIENCE_S = 30 };
-enum { MOST_AHEAD = 2000, MOST_PORTS = 9, MOST_QUEUES = 1000, SAMPLING_US = 20000, NOISE_BYTES = 1 << 22 };
+static const char STEP_USAGE[] =
+    "  --step NAME  one client repeats this step on the existing QUEUE, in place of publishers and consumers. -D counts its operations:\n"
+    "    call, direct-call  a request and its reply, through an exclusive queue or by direct reply-to. With two -p, the worker has the first\n"
+    "    get                publish --burst messages, await their confirms, and get and ack each\n"
+    "    empty-get          get from the empty queue\n"
+    "    transaction        publish and commit\n"
+    "    channel            publish, close the channel, and open it again\n"
+    "    consume            consume and cancel\n"
+    "    redeclare          declare the exchange QUEUE, the durable queue QUEUE and their binding again\n"
+    "    declare, declare-exclusive  declare, bind and delete a durable or an exclusive queue\n"
+    "    subscribe          with MQTT: connect, subscribe to a new topic, and disconnect\n"
+    "    replay             with the stream protocol: connect, read the first --burst messages, and close";
+
+enum { SECOND_US = 1000000, MOST_IN_FLIGHT = 1 << 14, MOST_SAMPLES = 1 << 23, PATIENCE_S = 30 };
+enum { MOST_AHEAD = 2000, MOST_PORTS = 9, MOST_QUEUES = 1000, SAMPLING_US = 20000 };
 
 typedef struct {
   const Protocol *protocol;
   Target target;
   Backlog backlog;
+  const char *step;
   uint16_t ports[MOST_PORTS];
   double warm_up_s, window_s, rate;
   int consumers, port_count, queues;
@@ -94,7 +110,6 @@ static uint64_t published, received;
 /* What counts as confirmed in this window, although it has no confirm and so no latency. */
 static uint64_t done_without_confirm;
 static Latencies confirms, deliveries;
-static uint8_t *noise;
 static int64_t started_at;
 static volatile sig_atomic_t is_interrupted;
 
@@ -128,21 +143,6 @@ static uint64_t copies(void) {
 
 /* ---- the publisher */
 
-/* Each body is another part of this noise, because equal bodies would favour a broker that compresses its batches. */
-static void make_noise(void) {
-  uint64_t state = (uint64_t)now_us() | 1;
-  size_t length = NOISE_BYTES + options.size;
-  if ((noise = malloc(length + sizeof state)) == NULL) {
-    fail("no memory for a body of %zu bytes", options.size);
-  }
-  for (size_t at = 0; at < length; at += sizeof state) {
-    state ^= state << 13;
-    state ^= state >> 7;
-    state ^= state << 17;
-    memcpy(noise + at, &state, sizeof state);
-  }
-}
-
 static int next_queue(void) {
   return (int)(published % (uint64_t)options.queues);
 }
@@ -153,7 +153,7 @@ static Publisher *next_publisher(void) {
 
 static int64_t publish(Publisher *publisher) {
   int64_t now = now_us();
-  uint8_t *body = noise + published * options.size % NOISE_BYTES;
+  uint8_t *body = next_body();
   int64_t due_at = options.target.has_ledger ? mark_message(&publisher->client, options.backlog.first + published, body, now) : now;
   memcpy(body, &(uint64_t){htobe64((uint64_t)due_at)}, TIME_BYTES);
   publisher->client.published++;
@@ -182,10 +182,7 @@ static void publish_on_new_connection(Publisher *publisher) {
   int64_t began = now_us();
   open_publisher(publisher);
   publish(publisher);
-  wire_flush(&publisher->client.wire);
-  while (options.protocol->next_event(&publisher->client).kind != CONFIRM) {
-    wire_receive(&publisher->client.wire);
-  }
+  await_event(&publisher->client, options.protocol->next_event);
   publisher->confirmed_up_to++;
   options.protocol->close(&publisher->client);
   record(&confirms, now_us() - began);
@@ -313,8 +310,21 @@ static void run_until(int64_t deadline) {
   }
 }
 
+static void take_steps_until(int64_t deadline) {
+  while (now_us() < deadline && !is_finished() && !is_interrupted) {
+    uint64_t count = take_step();
+    done_without_confirm += count;
+    received += count;
+  }
+}
+
 static void run_for(double seconds) {
-  run_until(now_us() + (int64_t)(seconds * SECOND_US));
+  int64_t deadline = now_us() + (int64_t)(seconds * SECOND_US);
+  if (options.step != NULL) {
+    take_steps_until(deadline);
+  } else {
+    run_until(deadline);
+  }
 }
 
 static void await_all_messages(void) {
@@ -330,6 +340,7 @@ static void drain(void) {
   await_all_messages();
   /* The caller must have read the broker's CPU time before the connections close. */
   usleep(SAMPLING_US);
+  close_steps();
   for (int i = 0; i < options.port_count + options.consumers; i++) {
     if (client_at(i)->wire.socket >= 0) {
       options.protocol->close(client_at(i));
@@ -338,6 +349,10 @@ static void drain(void) {
 }
 
 /* ---- options and output */
+
+static _Noreturn void fail_with_usage(void) {
+  fail("%s\n%s", USAGE, STEP_USAGE);
+}
 
 static double parse_named_number(const char *option, double lowest, double highest) {
   char *end;
@@ -396,6 +411,9 @@ static void check_long_options(void) {
   if ((target->is_unconfirmed && options.is_reconnecting) || (target->is_auto_ack && target->has_ledger)) {
     fail("-n needs confirms, and -L needs acks");
   }
+  if (options.step != NULL && (target->is_auto_ack || target->has_ledger)) {
+    fail("--step cannot be combined with --auto-ack or -L");
+  }
   if (options.most_ahead > 0 && options.burst > options.most_ahead) {
     fail("invalid --burst: expected at most the %" PRIu64 " of -A, got %" PRIu64, options.most_ahead, options.burst);
   }
@@ -405,10 +423,10 @@ static void parse_options(int count, char **words) {
   const double day_s = 86400, most_messages = 1e15;
   static const char *const marks[] = {"none", "delay", "expiration", "priority", "group", "key", "tenant", NULL};
   static const char *const outcomes[] = {"ack", "requeue", "reject", "hold", NULL};
-  enum { BURST = 256, TRANSIENT, NO_CONFIRMS, AUTO_ACK, TLS };
+  enum { BURST = 256, TRANSIENT, NO_CONFIRMS, AUTO_ACK, TLS, STEP };
   static const struct option long_options[] = {
       {"burst", required_argument, NULL, BURST}, {"transient", no_argument, NULL, TRANSIENT}, {"no-confirms", no_argument, NULL, NO_CONFIRMS},
-      {"auto-ack", no_argument, NULL, AUTO_ACK}, {"tls", no_argument, NULL, TLS}, {0}};
+      {"auto-ack", no_argument, NULL, AUTO_ACK}, {"tls", no_argument, NULL, TLS}, {"step", required_argument, NULL, STEP}, {0}};
   for (int option; (option = getopt_long(count, words, "p:u:z:w:x:y:s:c:q:r:m:Q:P:A:C:D:L:M:N:T:O:K:B:J:f:nedaF", long_options, NULL)) != -1;) {
     switch (option) {
       case 'p': add_port((uint16_t)parse_number(option, 1, UINT16_MAX)); break;
@@ -445,12 +463,14 @@ static void parse_options(int count, char **words) {
       case TRANSIENT: options.target.is_transient = true; break;
       case NO_CONFIRMS: options.target.is_unconfirmed = true; break;
       case AUTO_ACK: options.target.is_auto_ack = true; break;
+      case STEP: options.step = optarg; break;
       case TLS: options.has_tls = true; break;
-      default: fail("%s", USAGE);
+      default: fail_with_usage();
     }
   }
-  if (optind != count || options.port_count == 0 || options.port_count > options.queues || options.target.name == NULL || options.window_s <= 0) {
-    fail("%s", USAGE);
+  int most_ports = options.step != NULL ? 2 : options.queues;
+  if (optind != count || options.port_count == 0 || options.port_count > most_ports || options.target.name == NULL || options.window_s <= 0) {
+    fail_with_usage();
   }
   if (options.size > LARGEST_BODY && options.protocol != &AMQP) {
     fail("invalid -s: expected at most %d without AMQP, got %zu", LARGEST_BODY, options.size);
@@ -467,6 +487,11 @@ static void parse_options(int count, char **words) {
   if (options.queues > 1) {
     options.target.is_declared = true;
     options.consumers = options.consumers > 0 ? options.port_count : 0;
+  }
+  if (options.step != NULL) {
+    options.target.is_declared = true;
+    options.has_publisher = false;
+    options.consumers = 0;
   }
   options.backlog.consumers = options.consumers;
   if (options.most_ahead == 0 && copies() > 1) {
@@ -510,7 +535,7 @@ int main(int count, char **words) {
   if (options.target.has_ledger) {
     open_ledger(&options.backlog);
   }
-  make_noise();
+  make_bodies(options.size, (uint64_t)now_us());
   wire_expect_bodies(options.size);
   if (options.has_tls) {
     wire_use_tls();
@@ -526,6 +551,11 @@ int main(int count, char **words) {
     if (options.has_publisher && !options.is_reconnecting) {
       open_publisher(&publishers[i]);
     }
+  }
+  if (options.step != NULL) {
+    open_steps(&(Steps){
+        .name = options.step, .protocol = options.protocol, .target = options.target, .port = options.ports[options.port_count - 1],
+        .worker_port = options.ports[0], .size = options.size, .burst = options.burst});
   }
   started_at = now_us();
   run_for(options.warm_up_s);

@@ -8,6 +8,12 @@
  * is due, and the number of the message follows. */
 enum { TIME_BYTES = 8, NUMBER_BYTES = 8 };
 
+enum { LONGEST_NAME = 255 };
+
+typedef struct {
+  char text[LONGEST_NAME + 1];
+} Name;
+
 /* What decides the order of a backlog, and what a consumer does with a message. Only AMQP has these. */
 typedef enum { NO_MARK, DELAY, EXPIRATION, PRIORITY, GROUP, KEY, TENANT } Mark;
 typedef enum { ACK, REQUEUE, REJECT, HOLD } Outcome;
@@ -21,7 +27,7 @@ typedef struct {
   bool is_transient, is_unconfirmed, is_auto_ack;
 } Target;
 
-/* A client is one connection, which either publishes or consumes. */
+/* A client is one connection, which either publishes or consumes, unless it takes steps. */
 typedef struct {
   Wire wire;
   const Target *target;
@@ -32,6 +38,9 @@ typedef struct {
   /* The next message has this mark. The value of a time is in milliseconds. */
   Mark mark;
   uint64_t mark_value;
+  /* With AMQP: the reply-to of this client's messages or NULL, and the latest one that it has received. */
+  const char *reply_to;
+  Name received_reply_to;
   /* The protocol keeps this between two calls. */
   union {
     struct {
@@ -50,7 +59,7 @@ typedef struct {
 } Client;
 
 typedef struct {
-  enum { NOTHING, CONFIRM, DELIVERY } kind;
+  enum { NOTHING, CONFIRM, DELIVERY, EMPTY } kind;
   /* A CONFIRM has the number of the message, and says whether all earlier ones are meant too. */
   uint64_t number;
   bool is_multiple;
@@ -75,7 +84,14 @@ typedef struct {
 
 extern const Protocol AMQP, MQTT, NATS, STREAM;
 
-/* Puts an ack, or a rejection with or without a requeue, into the output buffer. */
-void settle_amqp(Client *client, uint64_t tag, Outcome outcome);
+/* Waits for the next event. The output buffer is sent before each wait. */
+static inline Event await_event(Client *client, Event (*next_event)(Client *client)) {
+  Event event;
+  while ((event = next_event(client)).kind == NOTHING) {
+    wire_flush(&client->wire);
+    wire_receive(&client->wire);
+  }
+  return event;
+}
 
 #endif

@@ -1,4 +1,4 @@
-/* RabbitMQ's stream protocol, for a stream that exists. Consumers read from its end. The batches and the credit are those of RabbitMQ's Java client. */
+/* RabbitMQ's stream protocol, for a stream that exists. Consumers read from its end, or replay it. The batches and the credit are those of RabbitMQ's Java client. */
 #include "protocol.h"
 
 typedef enum {
@@ -18,7 +18,7 @@ typedef enum {
   CLOSE = 0x16,
 } Command;
 
-enum { RESPONSE = 0x8000, VERSION = 1, OK = 1, OFFSET_NEXT = 3, FIRST_CREDIT = 10, FRAME_MAX = 1 << 20, LARGEST_BATCH = 100 };
+enum { RESPONSE = 0x8000, VERSION = 1, OK = 1, OFFSET_FIRST = 1, OFFSET_NEXT = 3, FIRST_CREDIT = 10, FRAME_MAX = 1 << 20, LARGEST_BATCH = 100 };
 /* A record is an AMQP 1.0 message with one data section. In a batch, it follows its number and its length. */
 enum { DATA_SECTION = 0x005375B0, SECTION_BYTES = 8, RECORD_OVERHEAD = 12 + SECTION_BYTES, BATCH_COUNT_AT = 5 };
 
@@ -119,7 +119,7 @@ static void subscribe(Client *client, const char *stream) {
   size_t start = begin_request(wire, SUBSCRIBE);
   put_number(wire, 0, 1); /* the subscription's id */
   put_string(wire, stream, 2);
-  put_number(wire, OFFSET_NEXT, 2);
+  put_number(wire, client->target->is_replay ? OFFSET_FIRST : OFFSET_NEXT, 2);
   put_number(wire, FIRST_CREDIT, 2);
   put_number(wire, 0, 4); /* no properties */
   call(wire, SUBSCRIBE, start);
