@@ -1,4 +1,6 @@
 """Tests of what needs no broker: python3 -m unittest discover -s benchmarks."""
+import http.server
+import json
 import math
 import os
 import socket
@@ -20,7 +22,7 @@ from xml.etree import ElementTree
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 
-from comparison import generator, goals, jetstream, options, page, paired, paired_release, paired_works, ratios, releases, stock, summary, table  # noqa: E402
+from comparison import generator, goals, http_load, jetstream, options, page, paired, paired_release, paired_works, ratios, releases, stock, summary, table  # noqa: E402
 from comparison.amqp import frame, short, table as field_table  # noqa: E402
 from comparison.brokers import make_certificate  # noqa: E402
 from comparison.headlines import CHART  # noqa: E402
@@ -244,14 +246,14 @@ class Paired(unittest.TestCase):
         rest, other_build = self.results("--only", "backlog"), self.results("--only", "backlog")
         other_build["versions"]["quorate"] = "9.8"
         self.assertIn("| a backlog of 1,000,000 messages", paired_release.all_figures("9.9", [failed, rest]))
-        for runs in ([failed], [failed, other_build], [self.results("--quick")], [self.results("--java-options=-Xint")]):
+        for runs in ([failed], [failed, other_build], [self.results("--quick")], [self.results("--java-options=-Xint")], [self.results("--only", "all,get")]):
             with self.assertRaisesRegex(Failure, "no figures for a release"):
                 paired_release.all_figures("9.9", runs)
 
     def test_further_protocols_are_served_only_for_their_workloads(self):
-        for flags, protocols in (("--paired", ["mqtt", "stream"]), ("--paired --only fanout,backlog", []), ("--paired --only mqtt", ["mqtt"]),
-                                 ("--only streams", ["stream"])):
-            self.assertEqual(options.parse(flags.split()).further_protocols, protocols)
+        for only, protocols in (("all", ["mqtt", "stream"]), ("fanout,backlog", []), ("mqtt", ["mqtt"]), ("metrics,tls-connect", ["tls", "http"])):
+            works = map(paired_works.named, options.parse(["--paired", "--only", only]).only)
+            self.assertEqual(paired_works.further_protocols(works), protocols)
         self.assertFalse(options.parse(["--paired"]).has_java_client)
 
     def test_a_backlog_is_filled_in_parts_and_must_come_out_whole(self):
@@ -289,6 +291,83 @@ class Paired(unittest.TestCase):
         self.assertEqual(self.ports_of_turn([2, 2, 2]), ["-p3"])
         with self.assertRaisesRegex(Failure, "changed in 3 turns"):
             self.ports_of_turn([1, 2] * 3)
+
+
+class ApiNode(http.server.BaseHTTPRequestHandler):
+    """`server.seen` gets the path and the body of each request."""
+
+    protocol_version = "HTTP/1.1"
+
+    def do_GET(self):
+        self.server.seen.append((self.path, json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "null")))
+        self.send_response(404 if "missing" in self.path else 204)
+        self.send_header("Content-Length", "0")
+        self.end_headers()
+
+    do_POST = do_GET
+
+    def log_message(self, *_):
+        pass
+
+
+class Patterns(unittest.TestCase):
+    def chosen(self, *flags):
+        return options.parse(["--paired", *flags]).only
+
+    def test_patterns_run_only_on_demand(self):
+        self.assertEqual([self.chosen(), self.chosen("--only", "all")], [[work.name for work in paired_works.WORKS]] * 2)
+        self.assertEqual(self.chosen("--only", "patterns, all"), [work.name for work in paired_works.KNOWN])
+        self.assertEqual(len(set(self.chosen("--only", "patterns,all"))), len(paired_works.KNOWN))
+        self.assertEqual({"get", "classic"} & set(self.chosen("--only", "pattern-goals")), {"get"})
+
+    def test_no_other_pattern_meets_the_many_queues(self):
+        crowded = [work.is_crowded for work in paired_works.PATTERNS]
+        self.assertEqual(crowded, sorted(crowded))
+
+    def test_a_report_names_what_is_counted(self):
+        self.assertRegex(ratios.render(Paired().results("--only", "call")), r"calls per second .* goal 1.1 met.*\n  CPU time per call")
+
+    def commands(self, name):
+        """Returns the commands of the generator for one round of a broker, and that broker. NATS takes part too."""
+        broker = mock.Mock(nodes=3, protocol="amqp", lacks_streams="", moves_leaders=False, port=int, stream_port=int, leader_of_new=lambda _: 1, pids=list)
+        counts, sample = {"seconds": 1, "client_s": 0, "confirmed": 1, "received": 1}, CpuSample(0, 0, 0, 0)
+        turns = paired.Turns([broker, mock.Mock(protocol="nats", pids=list)], Path(), options.parse(["--paired", "--quick"]))
+        with mock.patch.object(generator, "run", return_value=(counts, sample, sample)) as run, mock.patch("os.sync"), mock.patch("time.sleep"):
+            self.assertEqual(len(turns.measure(paired_works.named(name))["left_out"]), 1)
+        return [" ".join(call.args[1]) for call in run.call_args_list], broker
+
+    def test_a_call_across_nodes_has_its_worker_at_the_classic_queue(self):
+        commands, broker = self.commands("call-across")
+        self.assertRegex(commands[-1], "^-p1 -p2 --step direct-call ")
+        broker.declare_of_type.assert_called_once_with("call-across", "classic")
+
+    def test_a_stream_is_filled_once_before_its_replays(self):
+        commands, _ = self.commands("replay")
+        self.assertEqual([("-C 100000" in each, "--step replay" in each) for each in commands], [(True, False), (False, True), (False, True)])
+
+    def serve(self):
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), ApiNode)
+        server.seen = []
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        return server
+
+    def test_requests_follow_one_import_and_must_succeed(self):
+        api, metrics, broker = self.serve(), self.serve(), Quorate(Path(), 1, 0)
+        broker.api_port, broker.metrics_port = lambda _: api.server_port, lambda _: metrics.server_port
+        broker.declare_of_type = broker.delete = broker.check_alive = mock.Mock()
+        parsed = options.parse(["--paired", "--quick", "--queues", "260"])
+        parsed.broker_warm_up, parsed.warm_up, parsed.window = 0, 0, 0.2
+        turns = paired.Turns([broker], Path(), parsed)
+        with mock.patch("os.sync"):
+            figures = turns.measure(paired_works.named("http-queue"))["rounds"][0]["quorate"]
+            turns.measure(paired_works.named("metrics"))
+        self.assertEqual([len(body["queues"]) for _, body in api.seen if body], [250, 10])
+        self.assertEqual(api.seen[2:], [("/api/queues/%2F/q0", None)] * figures["received"])
+        self.assertEqual(set(metrics.seen), {("/metrics", None)})
+        with self.assertRaisesRegex(Failure, "/api/missing: expected a status of success, got 404"):
+            http_load.run(broker, "missing", None, 0, 1)
 
 
 class Options(unittest.TestCase):
@@ -527,7 +606,7 @@ class Generator(unittest.TestCase):
             self.skipTest("the headers of OpenSSL are missing")
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         with tempfile.TemporaryDirectory() as directory:
-            key, certificate = make_certificate(Path(directory), "rsa:2048")
+            key, certificate = make_certificate(Path(directory))
             context.load_cert_chain(certificate, key)
         counts, seen = self.amqp("-y 0 -C 3 -s 8000000 -d --no-confirms --tls", lambda _: b"", wrap=lambda each: context.wrap_socket(each, server_side=True))
         self.assertEqual((counts["confirmed"], len(seen)), (3, 7))

@@ -71,9 +71,10 @@ class Connection:
         finally:
             self.socket.close()
 
-    def declare_queue(self, name, arguments, is_auto_delete=False):
-        """Declares a durable queue that is not exclusive."""
-        self.call((50, 10), struct.pack(">H", 0) + short(name) + (b"\x0a" if is_auto_delete else b"\x02") + table(arguments), QUEUE_DECLARE_OK)
+    def declare_queue(self, name, arguments, is_auto_delete=False, is_durable=True):
+        """Declares a queue that is not exclusive."""
+        flags = is_durable << 1 | is_auto_delete << 3
+        self.call((50, 10), struct.pack(">H", 0) + short(name) + bytes([flags]) + table(arguments), QUEUE_DECLARE_OK)
 
     def message_count(self, name):
         """The number of ready messages in an existing queue."""

@@ -6,14 +6,17 @@ import subprocess
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Sequence
+from contextlib import closing
 from pathlib import Path
 
 from . import amqp
+from .api import Api
 from .processes import Failure, is_alive, rss_bytes
 
 PREFETCH = 200
 # A stream drops its oldest messages beyond this size, so that a long run does not fill the disk.
 STREAM_BYTES = 10**9
+QUORUM, CLASSIC, NON_DURABLE = "quorum", "classic", "non-durable"
 
 
 def is_taken(port):
@@ -36,7 +39,7 @@ def await_condition(what, met, timeout_s):
         time.sleep(0.1)
 
 
-def make_certificate(directory: Path, key_options: str) -> tuple[Path, Path]:
+def make_certificate(directory: Path, key_options: str = "rsa:2048") -> tuple[Path, Path]:
     """Returns the files of a key and of its certificate for loopback. The options follow OpenSSL's -newkey."""
     key, certificate = directory / "key.pem", directory / "certificate.pem"
     subprocess.run(
@@ -60,7 +63,7 @@ class Broker(ABC):
     protocol = "amqp"
     # A sentence that says why the broker cannot take load by the stream protocol, if it cannot.
     lacks_streams = ""
-    # The protocols of the chosen workloads, from "mqtt" and "stream". A peer serves them only on demand, because they cost it memory.
+    # The protocols of the chosen workloads, from "mqtt", "stream", "tls" and "http". A peer serves them only on demand, because they cost it memory.
     further_protocols: Collection[str] = ()
 
     def __init__(self, directory, nodes, port_offset):
@@ -107,6 +110,27 @@ class Broker(ABC):
 
     def mqtt_port(self, node):
         return self.port(node)
+
+    def tls_port(self, node: int) -> int:
+        """The port for AMQP over TLS."""
+        raise NotImplementedError
+
+    def api_port(self, node: int) -> int:
+        """The port of the HTTP API without TLS."""
+        raise NotImplementedError
+
+    def metrics_port(self, node: int) -> int:
+        raise NotImplementedError
+
+    def api(self, node: int) -> closing[Api]:
+        return closing(Api("127.0.0.1", self.api_port(node), timeout=30))
+
+    def metrics(self, node: int) -> closing[Api]:
+        return closing(Api("127.0.0.1", self.metrics_port(node), timeout=30))
+
+    def declare_of_type(self, name: str, queue_type: str) -> None:
+        with amqp.Connection(self.port(1)) as connection:
+            connection.declare_queue(name, {"x-queue-type": QUORUM} if queue_type == QUORUM else {}, is_durable=queue_type != NON_DURABLE)
 
     def declare_queues(self, names: Sequence[str], node: int, prefetch: int = PREFETCH) -> None:
         """Declares them through that node. The prefetch is for a broker that keeps it with the queue."""

@@ -1,5 +1,6 @@
 """Runs the rounds. Either all brokers stay up and take turns, or each is started, warmed up, measured and stopped before the next."""
 import datetime
+import http.client
 import json
 import os
 import resource
@@ -28,7 +29,6 @@ from . import (
     table,
 )
 from .amqp import AmqpError
-from .brokers import Broker
 from .context import Context
 from .nats import ForcedNats, Nats
 from .options import parse
@@ -43,7 +43,7 @@ KINDS = {
 }
 # Added to the ports of clusters that run beside Quorate in a paired run.
 PAIRED_OFFSETS = {"before": 400, "control": 800}
-ERRORS = (Failure, AmqpError, OSError, subprocess.SubprocessError)
+ERRORS = (Failure, AmqpError, OSError, subprocess.SubprocessError, http.client.HTTPException)
 
 
 def main(arguments):
@@ -52,8 +52,9 @@ def main(arguments):
 
 def _run_options(options):
     if options.list and options.paired:
-        for work in paired_works.WORKS:
-            print(f"{work.name:20} {work.describe(vars(options))}")
+        for work in paired_works.KNOWN:
+            print(f"{'*' if work in paired_works.WORKS else ' '} {work.name:20} {work.describe(vars(options))}")
+        print("* runs by default; the others are the patterns")
         return 0
     if options.list:
         for work in WORKLOADS:
@@ -130,10 +131,19 @@ def _run_one_at_a_time(names, options, program, perf_test, data, output, results
 
 def _run_paired(names, options, program, data, output, results):
     started_s = time.monotonic()
-    brokers = [_create(name, data / name, 3, options) for name in names]
+    for nodes, suffix in ((3, ""), (1, "-single")):
+        works = [work for work in map(paired_works.named, options.only) if work.nodes == nodes]
+        if works:
+            # Only patterns have a single node, and NATS takes none of them.
+            brokers = [_create(name, data / f"{name}{suffix}", nodes, options) for name in names if nodes > 1 or not issubclass(KINDS[name], Nats)]
+            _take_turns(brokers, works, options, program, data, output, results, started_s)
+
+
+def _take_turns(brokers, works, options, program, data, output, results, started_s):
     with ExitStack() as running:
         running.callback(_keep_logs, data, output / "logs")
         for broker in brokers:
+            broker.further_protocols = paired_works.further_protocols(works)
             broker.directory.mkdir()
             running.callback(broker.stop)
             broker.start()
@@ -141,7 +151,7 @@ def _run_paired(names, options, program, data, output, results):
             print(f"Started {broker.name} after {time.monotonic() - started_s:.0f} s, processes {broker.pids()}: "
                   f"{results['versions'][broker.name]}", flush=True)
         turns, is_warm = paired.Turns(brokers, program, options), False
-        for work in (work for work in paired_works.WORKS if work.name in options.only):
+        for work in works:
             run = {"workload": work.name}
             try:
                 if not is_warm and work.name != paired_works.FIRST_MINUTE:
@@ -165,7 +175,6 @@ def _installed(options):
         RabbitMq.locate(options.rabbitmq)
     if any(issubclass(KINDS[name], Nats) for name in options.brokers):
         Nats.locate(options.nats)
-    Broker.further_protocols = options.further_protocols
     chosen = []
     for name in options.brokers:
         missing = KINDS[name].missing()
@@ -222,6 +231,7 @@ def _suite(name, nodes, number, options, program, perf_test, data, logs, results
     directory = data / f"{name}-{nodes}-{number}"
     directory.mkdir()
     broker = _create(name, directory, nodes, options)
+    broker.further_protocols = ["stream"] if options.has_streams else []
     print(f"Round {number} of {options.rounds}: {summary.TITLES[name]}, {nodes} {'nodes' if nodes > 1 else 'node'}", flush=True)
     try:
         broker.start()

@@ -25,7 +25,8 @@ def parse(arguments):
         help="with --paired: also run a second cluster of the same build; default: unless Quorate is compared with a variant of itself")
     add("--java-options", metavar="OPTIONS", help="compare Quorate with and without these options of the JVM; write --java-options='-X...'")
     add("--list", action="store_true", help="list the workloads")
-    add("--only", metavar="NAME,...", help="run these workloads, 'streams' or 'all'; default: the everyday workloads, which --list marks")
+    add("--only", metavar="NAME,...", help="run these workloads, 'streams' or 'all'; default: the everyday workloads, which --list marks. "
+        "With --paired, 'all' is the default, and lacks the 'patterns', of which 'pattern-goals' are those with a goal")
     add("--brokers", metavar="NAME,...", help=f"from {', '.join(BROKERS)}; default: rabbitmq,quorate, and all with --paired")
     add("--quick", action="store_true", help="one round with short windows and small counts, for a quick check")
     add("--rounds", type=_positive, metavar="N", help="number of rounds, in which the brokers alternate; default 3")
@@ -35,7 +36,7 @@ def parse(arguments):
     add("--rest", type=_positive, metavar="SECONDS", help="idle time of the workload after-load, and of the paired backlog; default 60")
     add("--backlog", type=_positive, metavar="N", help="messages of the workloads drain and backlog; default 400000")
     add("--stream-mib", type=_positive, metavar="MIB", help="size of the stream of stream-replay; default 5120")
-    add("--queues", type=_positive, metavar="N", help="queues of many-queues; default 1000")
+    add("--queues", type=_positive, metavar="N", help="queues of many-queues; default 1000, and 5000 for the paired patterns over HTTP")
     add("--connections", type=_positive, metavar="N", help="connections of many-connections; default 2000")
     add("--port-offset", type=_port_offset, metavar="N", default=12000, help="added to all ports, 0 to 49000; default 12000")
     add("--dist", type=Path, metavar="FILE", help="run this quorate-VERSION.tar.gz instead of building one")
@@ -78,7 +79,6 @@ def _fill_in(options):
     warm_ups = {work.warm_up for work in WORKLOADS if work.name in options.only and not options.paired}
     options.has_streams = STREAM_LOADS in warm_ups
     options.has_java_client = options.encrypted or PERF_TEST in warm_ups or options.has_streams
-    options.further_protocols = _further_protocols(options)
     _fill_in_amounts(options)
     options.rabbitmq = options.rabbitmq and options.rabbitmq.resolve()
     options.nats = options.nats and options.nats.resolve()
@@ -97,23 +97,21 @@ def _fill_in_paired(options, named):
     has_control = not is_against_itself if options.control is None else options.control
     others = [name for name in PEERS if name in named or not (named or is_against_itself)] + (["before"] if is_against_itself else [])
     options.brokers = [*others, *(["control"] if has_control else []), "quorate"]
-    known = [work.name for work in paired_works.WORKS]
-    options.only = known if options.only in (None, "all") else _names("workload", options.only, known)
+    given = _expand(options.only or "all", paired_works.GROUPS)
+    options.only = _names("workload", given, [work.name for work in paired_works.KNOWN])
 
 
-def _further_protocols(options):
-    if not options.paired:
-        return ["stream"] if options.has_streams else []
-    return [kind for kind in (paired_works.MQTT, paired_works.STREAM) if any(paired_works.named(name).kind == kind for name in options.only)]
+def _expand(given, groups):
+    """Replaces the name of each group by those of its workloads."""
+    names = [name.strip() for name in given.split(",")]
+    return ",".join(",".join(work.name for work in groups[name]) if name in groups else name for name in names)
 
 
 def _workloads(options):
     impossible = GENERATOR_ONLY if options.encrypted else ()
     if options.only in (None, "all"):
         return [work.name for work in (WORKLOADS if options.only else EVERYDAY) if work.name not in impossible]
-    group = ",".join(work.name for work in STREAMS)
-    given = ",".join(group if name.strip() == "streams" else name for name in options.only.split(","))
-    names = _names("workload", given, [work.name for work in WORKLOADS])
+    names = _names("workload", _expand(options.only, {"streams": STREAMS}), [work.name for work in WORKLOADS])
     for name in names:
         if name in impossible:
             raise Failure(f"{name} cannot run with --encrypted: its load has no TLS")
@@ -126,9 +124,9 @@ def _fill_in_amounts(options):
         "stream_mib": 5120,
     }
     if options.paired:
-        amounts.update(rounds=12, window=1, warm_up=0.2, broker_warm_up=100, rest=120, backlog=1_000_000)
+        amounts.update(rounds=12, window=1, warm_up=0.2, broker_warm_up=100, rest=120, backlog=1_000_000, queues=5000)
         if options.quick:
-            amounts.update(rounds=1, broker_warm_up=5, rest=4, backlog=10_000)
+            amounts.update(rounds=1, broker_warm_up=5, rest=4, backlog=10_000, queues=100)
     elif options.quick:
         amounts.update(rounds=1, window=4, warm_up=2, broker_warm_up=5, rest=12, backlog=60_000, queues=100, connections=300, stream_mib=200)
     elif options.has_java_client:

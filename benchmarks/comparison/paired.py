@@ -6,11 +6,12 @@ import time
 from argparse import Namespace
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from . import celery_worker, generator, mqtt
-from .brokers import Broker
+from . import celery_worker, generator, http_load, mqtt
+from .brokers import CLASSIC, Broker
 from .paired_works import (
     AFTER_LOAD,
     BACKLOG,
@@ -18,11 +19,14 @@ from .paired_works import (
     DRAIN_RATE,
     FAN_OUT,
     FILL_RATE,
+    HTTP,
     IDLE_CPU,
     MQTT,
+    PATTERNS,
     QUEUES,
     RATE,
     STREAM,
+    TLS,
     WARM_UP,
     Work,
 )
@@ -42,6 +46,7 @@ FILL_ROUNDS = 4
 SLOWEST_BACKLOG = 100
 # A workload's own warm-up and the warm-up of a peer are this many times shorter than the common warm-up of Quorate.
 SHORTER = 5
+LONGEST_FILL_S = 60
 
 
 def order(brokers: Sequence[Broker], number: int) -> Sequence[Broker]:
@@ -60,6 +65,7 @@ class Turns:
         self.options = options
         # The seconds for which Quorate has had load.
         self.loaded_s = 0.0
+        self.crowded: set[Broker] = set()
 
     def warm_up(self) -> None:
         for number, work in enumerate(WARM_UP * WARM_UP_PASSES):
@@ -75,6 +81,8 @@ class Turns:
         left_out = {broker.name: reason for broker in self.brokers if (reason := _why_left_out(broker, work))}
         brokers = [broker for broker in self.brokers if broker.name not in left_out]
         with _declared(brokers, work):
+            for broker in brokers:
+                self._prepare(broker, work)
             if work.warms_up_again:
                 self._warm_up(brokers, work, self.options.broker_warm_up / SHORTER)
             loaded_s = round(self.loaded_s)
@@ -86,10 +94,18 @@ class Turns:
                 broker.check_alive()
         return {"rounds": rounds, "loaded_s": loaded_s, "left_out": left_out}
 
+    def _prepare(self, broker: Broker, work: Work) -> None:
+        if work.fill:
+            self._load(broker, replace(work, step="", arguments=work.fill), 1, 0, LONGEST_FILL_S)
+        if work.is_crowded and broker not in self.crowded:
+            http_load.import_queues(broker, self.options.queues)
+            self.crowded.add(broker)
+
     def _rounds(self, brokers: Sequence[Broker], work: Work) -> list[Round]:
         count = work.rounds(vars(self.options))
         rounds = [{broker.name: self.turn(broker, work) for broker in order(brokers, number)} for number in range(count)]
-        for broker in brokers:
+        # A classic queue of RabbitMQ has no leader, and stays at its node.
+        for broker in brokers if work.queue_type != CLASSIC else ():
             if work.has_one_leader() and not broker.moves_leaders and broker.leader_of(work.name) != _leader(broker, work):
                 raise Failure(f"{broker.title}: the leader of {work.name} has changed")
         return rounds
@@ -113,6 +129,8 @@ class Turns:
     def _load(self, broker: Broker, work: Work, leader: int, warm_up_s: float, window_s: float, more: str = "") -> tuple[Figures, CpuSample, CpuSample]:
         if work.kind == CELERY:
             counted = celery_worker.run(broker, work.queue_names(), warm_up_s, window_s)
+        elif work.kind == HTTP:
+            counted = http_load.run(broker, work.arguments, work.body, warm_up_s, window_s)
         else:
             counted = self._generate(broker, work, leader, warm_up_s, window_s, more)
         if broker.name == SUBJECT:
@@ -120,10 +138,10 @@ class Turns:
         return counted
 
     def _generate(self, broker: Broker, work: Work, leader: int, warm_up_s: float, window_s: float, more: str) -> tuple[Figures, CpuSample, CpuSample]:
-        nodes = broker.numbers() if work.queues > 1 else [leader % broker.nodes + 1 if work.is_elsewhere else leader]
-        protocol, port = {MQTT: (MQTT, broker.mqtt_port), STREAM: (STREAM, broker.stream_port)}.get(work.kind, (broker.protocol, broker.port))
+        ports = {MQTT: (MQTT, broker.mqtt_port), STREAM: (STREAM, broker.stream_port), TLS: (f"{broker.protocol} --tls", broker.tls_port)}
+        protocol, port = ports.get(work.kind, (broker.protocol, broker.port))
         timing = f"-a -z {warm_up_s + window_s:g}" if work.runs_to_end() else f"-w {warm_up_s:g} -z {window_s:g}"
-        words = [f"-p{port(node)}" for node in nodes]
+        words = [f"-p{port(node)}" for node in _client_nodes(broker, work, leader)] + (["--step", work.step] if work.step else [])
         words += f"-P {protocol} -u {work.name} -Q {work.queues} -y {work.consumers} -e -d {timing} {work.arguments} {more}".split()
         return generator.run(self.program, words, broker.pids())
 
@@ -195,10 +213,22 @@ def _declared(brokers: Sequence[Broker], work: Work) -> Iterator[None]:
             _delete(broker, work)
 
 
+def _client_nodes(broker: Broker, work: Work, leader: int) -> Sequence[int]:
+    """The worker that answers the calls of a step stays at the leader."""
+    if work.queues > 1:
+        return broker.numbers()
+    if not work.is_elsewhere:
+        return [leader]
+    other = leader % broker.nodes + 1
+    return [leader, other] if work.step else [other]
+
+
 def _why_left_out(broker: Broker, work: Work) -> str:
     """Empty if the broker can take this load."""
     if work.kind == CELERY and broker.protocol != "amqp":
         return "NATS is left out of Celery's rows, because Celery cannot use it."
+    if work in PATTERNS and broker.protocol != "amqp":
+        return "NATS is left out of the patterns, because they are those of RabbitMQ's clients."
     return broker.lacks_streams if work.kind == STREAM else ""
 
 
@@ -214,6 +244,8 @@ def _declare(broker: Broker, work: Work) -> None:
         broker.declare_fan_out(work.name, work.queue_names())
     elif work.kind == STREAM:
         broker.declare_stream(work.name)
+    elif work.kind != MQTT and work.queue_type:
+        broker.declare_of_type(work.name, work.queue_type)
     elif work.kind == QUEUES:
         for node in broker.numbers():
             names = [name for number, name in enumerate(work.queue_names()) if (number + number // broker.nodes) % broker.nodes + 1 == node]
@@ -227,4 +259,4 @@ def _delete(broker: Broker, work: Work) -> None:
     elif work.kind == CELERY:
         broker.delete(work.queue_names(), work.queue_names())
     else:
-        broker.delete(work.queue_names(), [work.name] if work.kind == FAN_OUT else [])
+        broker.delete(work.queue_names(), [work.name] if work.kind == FAN_OUT or work.step else [])

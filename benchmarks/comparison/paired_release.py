@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from .goals import FIGURES
 from .headlines import Figure, Headlines
 from .paired import Round
-from .paired_works import AFTER_LOAD, BACKLOG, WORKS, Work, named
+from .paired_works import AFTER_LOAD, BACKLOG, PATTERNS, WORKS, Work, named
 from .processes import Failure
 from .ratios import CONTROL_HIGH, CONTROL_LOW, Results, is_even, median, others, ratio
 from .summary import (
@@ -108,6 +108,9 @@ def _check(runs: Sequence[Results]) -> None:
         raise Failure(f"no figures for a release: the run lacks {', '.join(missing)}")
     if any(results["options"]["quick"] or results["options"]["java_options"] for results in runs):
         raise Failure("no figures for a release: expected a run without --quick and --java-options")
+    # The texts of a release speak of three nodes with quorum queues.
+    if any(named(run["workload"]) in PATTERNS for results in runs for run in results["runs"]):
+        raise Failure("no figures for a release: expected a run without patterns")
     if len({results["versions"][SUBJECT] for results in runs}) > 1:
         raise Failure("no figures for a release: expected the same build of Quorate in all runs")
 

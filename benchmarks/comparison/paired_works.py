@@ -1,10 +1,12 @@
 """The workloads of a paired run, with their goals."""
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from .brokers import CLASSIC, NON_DURABLE, QUORUM
+from .goals import FIGURES
 from .summary import BASELINE, NATS, NATS_FORCED
 
 FIRST_MINUTE, AFTER_LOAD, BACKLOG = "first-minute", "after-load", "backlog"
@@ -14,8 +16,8 @@ MORE_IS_BETTER = (RATE, FILL_RATE, DRAIN_RATE)
 # A goal with this name holds for the cluster of --before, if the name of its archive begins so.
 RELEASE_0_3 = "quorate-0.3.0"
 
-# What a load is published to.
-QUEUES, FAN_OUT, MQTT, STREAM, CELERY = "queues", "fan-out", "mqtt", "stream", "celery"
+# What a load is sent to. TLS is a queue over TLS.
+QUEUES, FAN_OUT, MQTT, STREAM, CELERY, TLS, HTTP = "queues", "fan-out", "mqtt", "stream", "celery", "tls", "http"
 
 
 @dataclass(frozen=True)
@@ -23,6 +25,9 @@ class Work:
     """`figures` are reported. `goals` has the least ratio for a figure and a peer. A light or coarse load needs several `windows` for a turn.
 
     Each of the `consumers` gets every message. A load that `warms_up_again` gets a warm-up of its own just before its rounds.
+
+    The `arguments` are those of the generator, or the path of an HTTP request, which can have a `body`. The generator repeats the `step` if there
+    is one, and first runs once with the arguments `fill`. The rate is that of what is `counted`. A load that `is_crowded` finds many other queues.
     """
 
     name: str
@@ -36,6 +41,14 @@ class Work:
     consumers: int = 1
     is_elsewhere: bool = False
     warms_up_again: bool = False
+    nodes: int = 3
+    # Without a type, the queue is the replicated one of each broker.
+    queue_type: str = ""
+    step: str = ""
+    fill: str = ""
+    body: Any = None
+    counted: str = "message"
+    is_crowded: bool = False
 
     def turn_s(self, options: Mapping[str, Any]) -> float:
         return options["warm_up"] + options["window"] * self.windows
@@ -47,17 +60,20 @@ class Work:
     def describe(self, options: Mapping[str, Any]) -> str:
         return self.title.format(**options, load_s=round(self.rounds(options) * self.turn_s(options)))
 
+    def label(self, key: str) -> str:
+        return FIGURES[key].replace("message", self.counted)
+
     def queue_names(self) -> list[str]:
         """The names of the queues, of the stream, or of MQTT's sessions."""
         count = max(self.queues, self.consumers)
         return [self.name] if count == 1 else [f"{self.name}-{number}" for number in range(count)]
 
     def has_one_leader(self) -> bool:
-        return len(self.queue_names()) == 1
+        return self.nodes > 1 and len(self.queue_names()) == 1
 
     def runs_to_end(self) -> bool:
         """Whether a turn is measured from its first message to its last, because a broker can confirm this load in lumps of seconds."""
-        return self.kind != QUEUES
+        return self.kind in (FAN_OUT, MQTT, STREAM, CELERY) and not self.step
 
 
 LIGHT_GOALS = {(key, BASELINE): 1.25 for key in (CPU, P50, P99)}
@@ -93,5 +109,74 @@ WORKS = (
 WARM_UP = (LARGE, BULK, replace(APPLICATION, arguments="-c 1", queues=9), ELSEWHERE, ONE_BY_ONE)
 
 
+def _pattern(name: str, title: str, arguments: str = "", goal: float = 0, nodes: int = 1, queue_type: str = CLASSIC, **more: Any) -> Work:
+    """The goal is the least ratio of the rate to that of RabbitMQ."""
+    goals = {(RATE, BASELINE): goal} if goal else {}
+    place = "one node" if nodes == 1 else "three nodes"
+    return Work(name, f"{place}: {title}", arguments, goals=goals, warms_up_again=True, nodes=nodes, queue_type=queue_type, **more)
+
+
+def _request(name: str, title: str, path: str, goal: float = 0) -> Work:
+    return _pattern(name, f"{title} over HTTP, with {{queues:,}} queues", path, goal, kind=HTTP, counted="request", is_crowded=True)
+
+
+CALL = "-s 256 -q 1 --transient"
+LOOSE = "-A 1000 --transient --no-confirms --auto-ack"
+REPLAYED = 100_000
+PUBLISHED = {"properties": {"delivery_mode": 2}, "routing_key": "http-publish", "payload": "x" * 200, "payload_encoding": "string"}
+
+# Everyday patterns of clients, mostly with the classic queues of RabbitMQ. They run only on demand, and after WORKS. The crowded ones come last,
+# because their queues stay until the clusters stop.
+PATTERNS = (
+    _pattern("call-across", "a call and its reply, with the caller at another node", CALL, 0.9, 3, step="direct-call", counted="call", is_elsewhere=True),
+    _pattern("loose-3", "transient messages without confirms and acks", LOOSE, nodes=3),
+    _pattern("prefetch-1-3", "a quorum queue with a prefetch of 1", "-q 1 -A 100 --burst 50", nodes=3, queue_type=QUORUM),
+    _pattern("declare-exclusive-3", "declare, bind and delete an exclusive queue", nodes=3, step="declare-exclusive", counted="queue"),
+    _pattern("call", "a call and its reply, through an exclusive reply queue", CALL, 1.1, step="call", counted="call"),
+    _pattern("call-direct", "a call and its reply, by direct reply-to", CALL, 1.1, step="direct-call", counted="call"),
+    _pattern("call-non-durable", "a call through a non-durable queue, and its direct reply", CALL, queue_type=NON_DURABLE, step="direct-call", counted="call"),
+    _pattern("get", "basic.get and ack", "--burst 200", 1.3, step="get"),
+    _pattern("empty-get", "basic.get of an empty queue", "", 1.3, step="empty-get", counted="get"),
+    _pattern("prefetch-1", "a prefetch of 1", "-q 1 -A 200 --burst 100", 1.3),
+    _pattern("prefetch-10", "a prefetch of 10", "-q 10 -A 400 --burst 200"),
+    _pattern("transaction", "transactions of one message", "", 1.3, step="transaction"),
+    _pattern("consume-cancel", "consume and cancel", "", 1.3, step="consume", counted="consumer"),
+    _pattern("channel", "a channel for each message", step="channel"),
+    _pattern("connect", "a connection for each message", "-n"),
+    _pattern("tls-connect", "a TLS connection for each message", "-n", 1.3, kind=TLS),
+    _pattern("mqtt-connect", "MQTT: connect, subscribe and disconnect", "--transient --no-confirms", 1.3, kind=MQTT, step="subscribe", counted="connection"),
+    _pattern("redeclare", "declare an exchange, a queue and their binding again", step="redeclare", counted="queue"),
+    _pattern("declare", "declare, bind and delete a durable queue", step="declare", counted="queue"),
+    _pattern("declare-exclusive", "declare, bind and delete an exclusive queue", step="declare-exclusive", counted="queue"),
+    _pattern("classic-one-by-one", "the publisher waits for each confirm", "-c 1"),
+    _pattern("quorum-one-by-one", "the publisher waits for each confirm of a quorum queue", "-c 1", queue_type=QUORUM),
+    _pattern("classic", "200 unconfirmed messages", "-A 1000"),
+    _pattern("no-confirms", "persistent messages without confirms", "-A 1000 --no-confirms"),
+    _pattern("loose", "transient messages without confirms and acks", LOOSE),
+    _pattern("tiny", "messages of 16 bytes", "-s 16 -A 1000"),
+    _pattern("tls", "200 unconfirmed messages over TLS", "-A 1000", kind=TLS),
+    _pattern("mqtt-clean", "MQTT with QoS 1 and a clean session", "-s 64 -c 20 -A 200 --transient", kind=MQTT),
+    _pattern("mqtt-qos-0", "MQTT with QoS 0: each message goes to 100 clients", "-s 64 -A 50 --transient --no-confirms", kind=MQTT, consumers=100),
+    _pattern("http-publish", "publish over HTTP", "exchanges/%2F/amq.default/publish", kind=HTTP, body=PUBLISHED),
+    _pattern("replay", "a stream is read from its start", f"--burst {REPLAYED}", 1, kind=STREAM, step="replay", fill=f"-y 0 -c 1000 -C {REPLAYED}"),
+    _pattern("1-mib", "messages of 1 MiB", "-s 1048576 -c 4 -A 4", 1),
+    _pattern("4-mib", "messages of 4 MiB", "-s 4194304 -c 4 -A 4", 1),
+    _request("http-queue", "one queue", "queues/%2F/q0", 1),
+    _request("http-page", "a sorted page of 100 queues", "queues?page=1&page_size=100&sort=messages&sort_reverse=true"),
+    _request("http-queues", "all queues", "queues"),
+    _request("http-overview", "the overview", "overview"),
+    _request("http-definitions", "the definitions", "definitions"),
+    _request("metrics", "the metrics", "/metrics"),
+    _request("metrics-per-object", "the metrics of each object", "/metrics/per-object"),
+)
+GROUPS = {"all": WORKS, "patterns": PATTERNS, "pattern-goals": tuple(work for work in PATTERNS if work.goals)}
+KNOWN = (*WORKS, *PATTERNS)
+
+
 def named(name: str) -> Work:
-    return next(work for work in WORKS if work.name == name)
+    return next(work for work in KNOWN if work.name == name)
+
+
+def further_protocols(works: Iterable[Work]) -> list[str]:
+    kinds = {work.kind for work in works}
+    return [kind for kind in (MQTT, STREAM, TLS, HTTP) if kind in kinds]

@@ -1,13 +1,9 @@
 """Quorate with the defaults of deploy/local/cluster."""
-import base64
 import hashlib
-import http.client
-import json
 import os
 import re
 import subprocess
 import time
-from contextlib import closing
 from pathlib import Path
 
 from .brokers import Broker, make_certificate, require_free
@@ -15,21 +11,6 @@ from .processes import Failure, is_alive, rss_within
 
 ROOT = Path(__file__).resolve().parents[2]
 LAUNCHER = ROOT / "deploy" / "local" / "cluster"
-
-
-class Api(http.client.HTTPConnection):
-    """A connection to the HTTP API of a node. A request with a body is a POST."""
-
-    def call(self, path, body=None):
-        headers = {"Authorization": f"Basic {base64.b64encode(b'guest:guest').decode()}", "Content-Type": "application/json"}
-        self.request("POST" if body else "GET", f"/api/{path}", body and json.dumps(body), headers)
-        return self.getresponse()
-
-    def ask(self, path, body=None):
-        answer = self.call(path, body)
-        if answer.status != 200:
-            raise Failure(f"/api/{path}: expected the status 200, got {answer.status} {answer.read()[:400]!r}")
-        return json.load(answer)
 
 
 class Quorate(Broker):
@@ -53,8 +34,25 @@ class Quorate(Broker):
     def port(self, node):
         return 5671 + node + self.port_offset
 
+    def tls_port(self, node: int) -> int:
+        return 5660 + node + self.port_offset
+
+    def api_port(self, node: int) -> int:
+        return (15681 if "tls" in self.further_protocols else 15671) + node + self.port_offset
+
+    def metrics_port(self, node: int) -> int:
+        return 15691 + node + self.port_offset
+
+    def _serve_tls(self, key: Path, certificate: Path) -> None:
+        self.environment.update(QUORATE_TLS_KEY=str(key), QUORATE_TLS_CERTIFICATE=str(certificate), QUORATE_CA=str(certificate))
+
     def start(self):
         ports = [base + node + self.port_offset for node in self.numbers() for base in (5671, 6670, 7670, 15691)]
+        if "tls" in self.further_protocols:
+            self._serve_tls(*make_certificate(self.directory))
+            # The usual port of the API now has TLS. All nodes get one environment, so this works only for a single node.
+            self.environment["QUORATE_API_PLAIN_PORT"] = str(self.api_port(1))
+            ports += [self.tls_port(1), self.api_port(1)]
         require_free(ports, self.title)
         self.prepare()
         began = time.monotonic()
@@ -156,9 +154,6 @@ class Quorate(Broker):
             found = re.search(rb'"leader": ?"quorate-(\d+)@', api.call(f"queues/%2F/{queue}").read())
         return int(found[1]) if found else self.leader_of(queue)
 
-    def api(self, node):
-        return closing(Api("127.0.0.1", 15671 + node + self.port_offset, timeout=30))
-
     def version(self):
         if self.distribution:
             digest = hashlib.sha256(Path(self.distribution).read_bytes()).hexdigest()[:12]
@@ -235,10 +230,9 @@ class EncryptedQuorate(Quorate):
         key, certificate = make_certificate(self.directory, "ec -pkeyopt ec_paramgen_curve:prime256v1")
         both = self.directory / "cluster.pem"
         both.write_text(key.read_text(encoding="ascii") + certificate.read_text(encoding="ascii"), encoding="ascii")
-        self.environment.update(
-            QUORATE_CLUSTER_KEY=str(both), QUORATE_TLS_KEY=str(key), QUORATE_TLS_CERTIFICATE=str(certificate), QUORATE_CA=str(certificate)
-        )
+        self.environment["QUORATE_CLUSTER_KEY"] = str(both)
+        self._serve_tls(key, certificate)
         super().start()
 
     def uri(self, node):
-        return f"amqps://guest:guest@127.0.0.1:{5660 + node + self.port_offset}/%2f"
+        return f"amqps://guest:guest@127.0.0.1:{self.tls_port(node)}/%2f"

@@ -6,12 +6,13 @@ import subprocess
 from collections.abc import Sequence
 from pathlib import Path
 
-from .brokers import Broker, await_condition, is_taken, require_free
+from .brokers import Broker, await_condition, is_taken, make_certificate, require_free
 from .perftest import BENCHMARKS
 from .processes import Failure, is_alive, spawn, stop
 
 DEBIAN_SCRIPTS = Path("/usr/lib/rabbitmq/bin")
 PACKAGE = "rabbitmq-server=4.2.4"
+PLUGINS = {"mqtt": ["mqtt"], "stream": ["stream"], "tls": [], "http": ["management", "prometheus"]}
 PREFIX = BENCHMARKS / "target" / PACKAGE.replace("=", "-")
 
 
@@ -68,8 +69,18 @@ class RabbitMq(Broker):
     def mqtt_port(self, node):
         return 1882 + node + self.port_offset
 
-    def _plugin_ports(self, node):
-        return [{"mqtt": self.mqtt_port, "stream": self.stream_port}[name](node) for name in self.further_protocols]
+    def tls_port(self, node: int) -> int:
+        return 5760 + node + self.port_offset
+
+    def api_port(self, node: int) -> int:
+        return 15771 + node + self.port_offset
+
+    def metrics_port(self, node: int) -> int:
+        return 15791 + node + self.port_offset
+
+    def _further_ports(self, node):
+        ports = {"mqtt": [self.mqtt_port], "stream": [self.stream_port], "tls": [self.tls_port], "http": [self.api_port, self.metrics_port]}
+        return [port(node) for name in self.further_protocols for port in ports[name]]
 
     def _distribution_port(self, node):
         return 5871 + node + self.port_offset
@@ -108,7 +119,7 @@ class RabbitMq(Broker):
     def start(self):
         ports = [self._epmd_port()]
         for node in self.numbers():
-            ports += [self.port(node), *self._plugin_ports(node), self._distribution_port(node)]
+            ports += [self.port(node), *self._further_ports(node), self._distribution_port(node)]
         require_free(ports, self.title)
         self._write_configuration()
         with open(self.directory / "epmd.log", "ab") as log:
@@ -139,17 +150,24 @@ class RabbitMq(Broker):
         if self.scripts == DEBIAN_SCRIPTS:  # RabbitMQ 4 has no such delay, nor these settings.
             lines += ["cluster_formation.randomized_startup_delay_range.min = 0"]
             lines += ["cluster_formation.randomized_startup_delay_range.max = 1"]
+        if "tls" in self.further_protocols:
+            key, certificate = make_certificate(self.directory)
+            lines += [f"ssl_options.keyfile = {key}", f"ssl_options.certfile = {certificate}", "ssl_options.verify = verify_none"]
         for node in self.numbers():
-            plugins = {
+            listeners = {
                 "stream": [f"stream.listeners.tcp.1 = 127.0.0.1:{self.stream_port(node)}", "stream.advertised_host = 127.0.0.1"],
                 # By default a persistent session is not replicated, unlike those of the other brokers.
                 "mqtt": [f"mqtt.listeners.tcp.1 = 127.0.0.1:{self.mqtt_port(node)}", "mqtt.durable_queue_type = quorum"],
+                "tls": [f"listeners.ssl.1 = 127.0.0.1:{self.tls_port(node)}"],
+                "http": ["management.tcp.ip = 127.0.0.1", f"management.tcp.port = {self.api_port(node)}",
+                         "prometheus.tcp.ip = 127.0.0.1", f"prometheus.tcp.port = {self.metrics_port(node)}"],
             }
-            of_node = [line for name in self.further_protocols for line in plugins[name]]
+            of_node = [line for name in self.further_protocols for line in listeners[name]]
             (self.directory / f"rabbitmq-{node}.conf").write_text("\n".join(lines + of_node) + "\n")
         (self.directory / "rabbitmq-env.conf").write_text("")
         (self.directory / "advanced.config").write_text("[].\n")
-        (self.directory / "enabled_plugins").write_text(f"[{','.join(f'rabbitmq_{name}' for name in self.further_protocols)}].\n")
+        plugins = [f"rabbitmq_{plugin}" for name in self.further_protocols for plugin in PLUGINS[name]]
+        (self.directory / "enabled_plugins").write_text(f"[{','.join(plugins)}].\n")
 
     def _launch(self, node):
         with open(self.directory / f"node-{node}.log", "ab") as log:
@@ -164,7 +182,7 @@ class RabbitMq(Broker):
     def _answers(self, node):
         if self.pid(node) is None:
             raise Failure(f"{self.title}: node {node} ended during its start; see {self.directory}/node-{node}.log")
-        return all(map(is_taken, [self.port(node), *self._plugin_ports(node)]))
+        return all(map(is_taken, [self.port(node), *self._further_ports(node)]))
 
     def restart(self, node):
         self._launch(node)

@@ -6,7 +6,6 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from .goals import FIGURES
 from .paired import Round
 from .paired_works import AFTER_LOAD, MORE_IS_BETTER, RELEASE_0_3, Work, named
 from .summary import BEFORE, CONTROL, PEERS, SUBJECT, TITLES, number
@@ -61,7 +60,7 @@ def render_run(results: Results, run: Results) -> str:
     names = others(rounds[0])
     lines = [f"{head}; {len(rounds)} rounds after {run.get('loaded_s', '?')} s of load, ended after {run['ended_s']} s"]
     for key in work.figures:
-        line = f"  {FIGURES[key]:37}{median(rounds, key, SUBJECT):>8}"
+        line = f"  {work.label(key):37}{median(rounds, key, SUBJECT):>8}"
         for name in names:
             found = ratio(rounds, key, name)
             line += f" | {name} {median(rounds, key, name)}: × {found}"
