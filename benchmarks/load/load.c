@@ -1,5 +1,5 @@
 /* A load generator that takes little CPU time, so that a small machine measures the broker and not the client. It has one thread, and one publisher
- * for each port. By default, messages are persistent and confirmed, and consumers ack each of them.
+ * for each port. By default, messages are persistent and confirmed, and consumers ack each of them. With --step, it runs a load of steps.c instead.
  *
  * It prints a line when the measured window begins, a line when it ends, and then the figures as JSON. SIGINT ends the window early. */
 #define _GNU_SOURCE

@@ -1,4 +1,5 @@
-/* RabbitMQ's stream protocol, for a stream that exists. Consumers read from its end, or replay it. The batches and the credit are those of RabbitMQ's Java client. */
+/* RabbitMQ's stream protocol, for a stream that exists. Consumers read from its end, or replay it.
+ * The batches and the credit are those of RabbitMQ's Java client. */
 #include "protocol.h"
 
 typedef enum {
