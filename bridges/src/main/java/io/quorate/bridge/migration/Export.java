@@ -112,6 +112,14 @@ record Export(JsonNode file, Map<String, Topology> all) {
     return names;
   }
 
+  /** Keeps a limit that RabbitMQ cannot have, such as one that an earlier start has set. */
+  void keepLimit(@Nullable VhostDefinition here, String limit) {
+    Long value = here == null ? null : here.limits().get(limit);
+    if (here != null && value != null) {
+      addLimit(here.name(), here, limit, value);
+    }
+  }
+
   /**
    * An import replaces all limits of a virtual host, so they stay only if they are in the file.
    *
