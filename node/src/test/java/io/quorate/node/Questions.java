@@ -71,7 +71,7 @@ final class Questions implements AutoCloseable {
           "add|declare|delete|remove|set.*|pause|resume|restart|close|cancel|get|move.*|publish|retry"
               + "|transform|abort|finish|start|drain|replace|purge|quarantine|reload|transfer-leader"
               + "|replay|trim|drop|restore|release|grant|revoke|found|key|recover|upgrade|import|export"
-              + "|backup|verify|report|completion");
+              + "|backup|verify|report|completion|change|diff|apply");
 
   /** What a question needs beyond its path or its parameters, or can add to filter its list. */
   private static final Map<String, List<String>> OPTIONS =
