@@ -42,10 +42,13 @@ record SizeLimit(long bytes, @Nullable String whyAssumed) {
   void takeOver(Context context, Export export, Obstacles obstacles) {
     Catalog catalog = context.broker().catalog();
     SettingValues settings = context.frontend().settings();
-    List<String> all = export.section("vhosts").stream().map(vhost -> vhost.path("name").asText()).toList();
+    List<String> all =
+        export.section("vhosts").stream().map(vhost -> vhost.path("name").asText()).toList();
     all.forEach(name -> export.keepLimit(catalog.vhost(name), VhostDefinition.MAX_MESSAGE_BYTES));
     List<String> lower =
-        all.stream().filter(name -> AmqpSettings.maxBodyBytes(settings, catalog.vhost(name)) < bytes).toList();
+        all.stream()
+            .filter(name -> AmqpSettings.maxBodyBytes(settings, catalog.vhost(name)) < bytes)
+            .toList();
     List<String> names = lower.stream().map(name -> "vhost '" + name + "'").toList();
     if (catalog.membership().level() < Release.LEVEL_5
         || AmqpSettings.maxInlineBytes(settings) < LargeBodies.MAX_INLINE_BYTES) {

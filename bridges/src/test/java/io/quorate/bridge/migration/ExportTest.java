@@ -58,9 +58,11 @@ class ExportTest {
   @Test
   void theLimitsOfRabbitMqDoNotRemoveOneThatAnEarlierStartHasSet() throws IOException {
     Export export =
-        adapted("{'parameters':[{'vhost':'a','component':'vhost-limits','value':{'max-queues':1}}]}");
+        adapted(
+            "{'parameters':[{'vhost':'a','component':'vhost-limits','value':{'max-queues':1}}]}");
 
-    export.keepLimit(new VhostDefinition("a", Map.of("max-message-bytes", 3L)), "max-message-bytes");
+    export.keepLimit(
+        new VhostDefinition("a", Map.of("max-message-bytes", 3L)), "max-message-bytes");
     export.keepLimit(new VhostDefinition("b", Map.of()), "max-message-bytes");
 
     assertThat(export.file().findValues("value"))

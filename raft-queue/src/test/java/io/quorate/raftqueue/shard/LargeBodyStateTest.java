@@ -1,7 +1,5 @@
 package io.quorate.raftqueue.shard;
 
-import io.quorate.raftqueue.queue.storage.MessageStore;
-import io.quorate.raftqueue.api.message.LargeBodies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -17,9 +15,11 @@ import io.quorate.log.v1.Session;
 import io.quorate.message.v1.LargeBody;
 import io.quorate.message.v1.Message;
 import io.quorate.raftqueue.api.cluster.Release;
+import io.quorate.raftqueue.api.message.LargeBodies;
 import io.quorate.raftqueue.queue.ApplyListener;
 import io.quorate.raftqueue.queue.ShardBodies;
 import io.quorate.raftqueue.queue.ShardState;
+import io.quorate.raftqueue.queue.storage.MessageStore;
 import io.quorate.raftqueue.queue.storage.NoPages;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -35,7 +35,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LargeBodyStateTest {
   private static final Session SESSION = Session.newBuilder().setNode(1).setIncarnation(1).build();
   private static final int BODY_BYTES = 20 << 20;
-  private static final ByteString BEGINNING = ByteString.copyFrom(new byte[LargeBodies.BEGINNING_BYTES]);
+  private static final ByteString BEGINNING =
+      ByteString.copyFrom(new byte[LargeBodies.BEGINNING_BYTES]);
   private static final long OVERHEAD_BYTES = MessageStore.size(Message.getDefaultInstance());
 
   private final ShardState applied = new ShardState();
@@ -129,7 +130,8 @@ class LargeBodyStateTest {
           .isEqualTo(applied.store().bodyReferences().present());
       assertThat(restored.messageCount()).isEqualTo(messages);
       assertThat(restored.queue(1).messages().bodyBytes()).isEqualTo((long) messages * BODY_BYTES);
-      assertThat(restored.queue(1).messages().storedBytes()).isEqualTo(messages * (BODY_BYTES + OVERHEAD_BYTES));
+      assertThat(restored.queue(1).messages().storedBytes())
+          .isEqualTo(messages * (BODY_BYTES + OVERHEAD_BYTES));
     }
   }
 
