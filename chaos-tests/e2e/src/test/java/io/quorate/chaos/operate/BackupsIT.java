@@ -40,7 +40,7 @@ class BackupsIT {
         LaunchedCluster cluster = new LaunchedCluster("bucket", environmentOf(server))) {
       assertThat(cluster.up(3).exitCode()).isZero();
       publish(cluster, 0, MESSAGES / 2);
-      assertThat(follow(page.get("Backups"), cluster, server))
+      assertThat(follow(page.get("Back up and restore"), cluster, server))
           .contains("Saved the cluster", "is intact");
       assertThat(follow(page.get("Back up to a bucket"), cluster, server)).contains("is intact");
       publish(cluster, MESSAGES / 2, MESSAGES);
